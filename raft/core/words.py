@@ -156,7 +156,7 @@ def _content(message: Message) -> str:
         case RequestVoteReply(outcome=Granted()):
             return "granted"
         case RequestVoteReply(src=voter, outcome=outcome):
-            return f"refused: {vote_refusal(outcome, voter)}"
+            return f"denied: {vote_refusal(outcome, voter)}"
         case RequestPreVoteReply(election_term=term, outcome=Granted()):
             return f"it would vote in term {term}"
         case RequestPreVoteReply(src=voter, election_term=term, outcome=outcome):
@@ -192,11 +192,11 @@ def _append_outcome(outcome: AppendOutcome) -> str:
         case Appended(index):
             return f"matches up to {index}"
         case StaleTerm():
-            return f"refused: {_STALE_REQUEST}"
+            return f"rejected: {_STALE_REQUEST}"
         case Mismatch(prev, 0, first):
-            return f"refused after {prev}: its log ends at {first - 1}"
+            return f"rejected after {prev}: its log ends at {first - 1}"
         case Mismatch(prev, term, first):
-            return f"refused after {prev}: it has term {term} there, from {first} on"
+            return f"rejected after {prev}: it has term {term} there, from {first} on"
 
 
 # --- Events ------------------------------------------------------------------------------------

@@ -88,8 +88,8 @@ GOES_ANOTHER_WAY = {
     ),
     "stale-configuration-kept": ("7-configuration-in-a-snapshot", "voters S1 S2 S3 S4"),
     "fixed-timeouts": ("5.2-split-vote", "S3 starts an election in term 2"),
-    "repeated-vote-refused": ("5.2-vote-survives-a-crash", "refused: it voted for S1"),
-    "conflict-one-by-one": ("5.3-conflict", "refused after 8: its log ends at 7"),
+    "repeated-vote-refused": ("5.2-vote-survives-a-crash", "denied: it voted for S1"),
+    "conflict-one-by-one": ("5.3-conflict", "rejected after 8: its log ends at 7"),
     "hint-not-used": ("figure-7", "S1 → S3  AppendEntries  term 8, after 9/6"),
 }
 """Mutants that change a transcript: the transcript, and what happens instead."""

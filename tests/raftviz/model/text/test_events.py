@@ -98,15 +98,15 @@ MESSAGES = [
     (RequestVote(S3, S1, T4, Index(5), T3), "RequestVote  term 4, its log ends at 5/3"),
     (RequestVote(S3, S1, T4, Index(0), Term(0)), "RequestVote  term 4, its log is empty"),
     (vote(Granted()), "RequestVoteReply  term 4, granted"),
-    (vote(AlreadyVoted(S2)), "RequestVoteReply  term 4, refused: it voted for S2"),
-    (vote(AlreadyVoted(S1)), "RequestVoteReply  term 4, refused: it voted for itself"),
+    (vote(AlreadyVoted(S2)), "RequestVoteReply  term 4, denied: it voted for S2"),
+    (vote(AlreadyVoted(S1)), "RequestVoteReply  term 4, denied: it voted for itself"),
     (
         vote(LogBehind(Index(6), T3)),
-        "RequestVoteReply  term 4, refused: its own log is more up-to-date (ends at 6/3)",
+        "RequestVoteReply  term 4, denied: its own log is more up-to-date (ends at 6/3)",
     ),
     (
         vote(StaleTerm()),
-        "RequestVoteReply  term 4, refused: the request has a stale term",
+        "RequestVoteReply  term 4, denied: the request has a stale term",
     ),
     (BEAT, "AppendEntries  term 3, after 4/3, heartbeat"),
     (APPEND, "AppendEntries  term 3, after 4/3, +1 entry"),
@@ -117,15 +117,15 @@ MESSAGES = [
     (reply(Appended(Index(5))), "AppendEntriesReply  term 3, matches up to 5"),
     (
         reply(StaleTerm()),
-        "AppendEntriesReply  term 3, refused: the request has a stale term",
+        "AppendEntriesReply  term 3, rejected: the request has a stale term",
     ),
     (
         reply(Mismatch(Index(7), Term(0), Index(5))),
-        "AppendEntriesReply  term 3, refused after 7: its log ends at 4",
+        "AppendEntriesReply  term 3, rejected after 7: its log ends at 4",
     ),
     (
         reply(Mismatch(Index(7), Term(2), Index(5))),
-        "AppendEntriesReply  term 3, refused after 7: it has term 2 there, from 5 on",
+        "AppendEntriesReply  term 3, rejected after 7: it has term 2 there, from 5 on",
     ),
 ]
 
