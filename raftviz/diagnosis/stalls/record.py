@@ -72,6 +72,8 @@ class LivenessRecord:
         """
         self.unanswered_since: float | None = None
         self.answered_at = -math.inf
+        self.given_up_at = -math.inf
+        """When an operation last ended without an answer."""
         self.traffic: deque[ev.Event] = deque(maxlen=MESSAGES_KEPT)
         """The latest events in which a message was sent, dropped or held."""
         self.write_seconds: dict[ServerId, float] = {}
@@ -226,7 +228,9 @@ class LivenessRecord:
         if is_answer(what):
             self.answered_at = max(event.virtual_time, self.started_at)
             self.unanswered_since = self.answered_at if self.pending else None
-        elif named and not self.pending:
+            return
+        self.given_up_at = event.virtual_time
+        if named and not self.pending:
             self.unanswered_since = None  # another server might have answered
 
 
