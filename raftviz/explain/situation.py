@@ -35,6 +35,7 @@ from raftviz.model.reach import (
     connected_to,
     forgotten_among,
     gets_requests,
+    is_connected,
     is_connected_to_quorum,
     is_cut_off,
     loses_replies,
@@ -159,7 +160,9 @@ def _cut_off_text(voters: list[ServerId], leader: ServerView, view: ClusterView)
     if not all(link.is_broken for link in ways_back):
         return f"{names_of(voters)} cannot hear it"
     verb = "is" if len(voters) == 1 else "are"
-    return f"{names_of(voters)} {verb} cut off"
+    others = connected_to(leader, view)
+    has_detour = any(is_connected(view, voter, other) for voter in voters for other in others)
+    return f"{names_of(voters)} {verb} cut off{' from it' if has_detour else ''}"
 
 
 def _of_programs(leaders: list[ServerView], view: ClusterView) -> Statement:

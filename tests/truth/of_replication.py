@@ -81,12 +81,18 @@ def has_majority(real, server):
     return real.has_majority(server) and require("a majority", [server])
 
 
-@claim("{names} (?:is|are) (?P<both_ways>cut off)", "{names} cannot (?:(?P<reply>answer)|hear it)")
+@claim(
+    "{names} (?:is|are) (?P<both_ways>cut off(?: from it)?)",
+    "{names} cannot (?:(?P<reply>answer)|hear it)",
+)
 def cut_off(real, server, names, reply=None, both_ways=None):
     arrives = real.reply_arrives if reply else real.request_arrives
     voters = real.machines.keys() & server.core.configuration.voters
     lost = {voter for voter in voters if not arrives(server, voter)}
     if both_ways and any(real.request_arrives(real.machines[voter], server.id) for voter in lost):
+        return False
+    in_contact = {other for voter in lost for other in real.connected(real.machines[voter])}
+    if both_ways == "cut off" and in_contact & real.connected(server):
         return False
     return names.are(lost) and real.has_majority(server)
 
