@@ -117,6 +117,15 @@ class CommandText:
         return try_parse(self.text)
 
 
+class GestureText(CommandText):
+    """A command that the user has not typed: a key, a click or a proposal stands for it."""
+
+    def __init__(self, text: str, after: int) -> None:
+        super().__init__(text)
+        self.after = after
+        """The sequence number of the last event before the gesture."""
+
+
 def split_lines(text: str) -> list[CommandText]:
     """Return all lines of a command or a script, including blank ones. A script has several."""
     return [CommandText(line) for line in text.split("\n")]

@@ -15,7 +15,7 @@ from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.begin import Fork
-from raftviz.commands.language import Command, CommandText
+from raftviz.commands.language import Command, CommandText, GestureText
 from raftviz.commands.network import ShowLinks
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.scripts import ScriptCommand
@@ -131,7 +131,7 @@ class CommandRunner:
 
     def run(self, text: str, then: Then = None) -> None:
         """Start a command; call ``then`` once it succeeds. Raises CommandError for bad syntax."""
-        self._run(CommandText(text), then)
+        self._run(GestureText(text, self._state.live.view.sequence), then)
 
     def _run(self, line: CommandText, then: Then = None) -> None:
         """Execute a command on the screen, refuse it, or send it to the lab. Raises CommandError.

@@ -13,7 +13,7 @@ from textual.worker import Worker
 
 from raftviz.api.lab import Answer
 from raftviz.api.trust import Trusted
-from raftviz.commands.language import TABLE
+from raftviz.commands.language import TABLE, GestureText
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.actions.commands import CommandRunner
 from raftviz.tui.appearance import Appearance, EarlierLook
@@ -65,9 +65,10 @@ class LineInput:
         proposal = self._panels.hint.proposal
         match key:
             case "enter":
+                has_only_verb = len(line.value.split()) == 1
                 if proposal is not None:
                     line.accept(proposal.command)
-                self._submit()
+                self._submit(is_proposed=proposal is not None and has_only_verb)
             case "tab" if proposal is not None and line.value.endswith(" "):
                 line.accept(proposal.command)
             case "tab" if (error := self._panels.hint.error) is not None:
@@ -79,13 +80,15 @@ class LineInput:
                     self._state.display.search = ""
                 self._close()
 
-    def _submit(self) -> None:
+    def _submit(self, *, is_proposed: bool = False) -> None:
         """Run the command and any pasted lines after it, and show the first syntax error."""
         commands, error = self._panels.line.take()
         if error is not None:
             self._update_hint(error)
         elif not self._panels.line.value:
             self._close()
+        if is_proposed:
+            commands = [GestureText(each.text, self._state.live.view.sequence) for each in commands]
         if commands:
             self._runner.run_typed(*map(Trusted, commands))
 

@@ -34,6 +34,10 @@ async def advance_until(pilot, condition):
     await command(pilot, f"freeze\nstep until {condition}\nrate 1/1000")
 
 
+ECHOED = {"heal all", "put y 7", "put x 10", "get x", "disk 2 slow 100ms"}
+"""The commands below that were typed, or that get no caption."""
+
+
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize(
     ("keys", "commands"),
@@ -56,13 +60,14 @@ async def advance_until(pilot, condition):
         ("2 ctrl+p s l o w space d i s k enter", ["disk 2 slow 100ms"]),
     ],
 )
-async def test_a_gesture_runs_a_command_and_shows_it(keys, commands):
+async def test_a_gesture_runs_a_command(keys, commands):
     lab = quiet_lab()
     async with explorer(lab, NARROW) as pilot:
         await pilot.press(*keys.split())
         await show(pilot)
         assert lab.commands == commands
-        assert all(f": {last}" in text_of(pilot) for last in commands[-1:])
+        echoed = [text for text in commands if f": {text}" in text_of(pilot)]
+        assert echoed == [text for text in commands if text in ECHOED]
 
 
 async def test_the_first_screen_offers_the_main_actions():

@@ -59,7 +59,8 @@ async def test_each_key_gives_its_command() -> None:
             await press(pilot, key)
             freezes_first = key in ("full_stop", "greater_than_sign")
             assert lab.commands == (["freeze", command] if freezes_first else [command]), key
-            assert f": {command}" in text_of(pilot), "the screen does not teach the command"
+            is_echoed = command.startswith(("step", "rate")) or key == "h"  # nothing is to heal
+            assert (f": {command}" in text_of(pilot)) == is_echoed, key
 
 
 def test_every_key_that_gives_a_command_is_tested() -> None:
@@ -297,7 +298,7 @@ async def test_light_and_dark() -> None:
 
 
 @pytest.mark.thorough
-async def test_keys_say_what_happened_to_the_command() -> None:
+async def test_the_status_line_says_what_happened_to_the_command() -> None:
     lab = FakeLab()
     lab = lab_of(replication())
     lab.react(
@@ -307,7 +308,7 @@ async def test_keys_say_what_happened_to_the_command() -> None:
     )
     lab.react("restart 2", ok=False, answer="S2 is not dead")
     async with explorer(lab) as pilot:
-        await press(pilot, "k")
+        await press(pilot, *":kill 2", "enter")
         assert ": kill 2  ✓ S2 killed" in text_of(pilot)
         assert "crashed" in text_of(pilot)
         await press(pilot, "2", "r")

@@ -96,7 +96,7 @@ def test_a_leader_is_killed_with_a_key_and_another_takes_over(terminal: Terminal
     running = terminal.processes()
     assert len(running) >= 7, "an explorer, a lab and five servers"
     terminal.press("k")
-    terminal.until(lambda screen: ": kill leader" in screen and "4 of 5 up" in screen)
+    terminal.until(lambda screen: "4 of 5 up" in screen)
     assert terminal.until_leader(above=term)[1] != leader
     terminal.press(str(leader), "r")
     terminal.until(lambda screen: "5 of 5 up" in screen)
