@@ -171,6 +171,23 @@ async def test_a_command_before_the_task_is_refused_and_never_runs(in_class):
         assert state.live.view.servers[1].process.alive
 
 
+async def test_a_move_that_a_challenge_forbids_is_refused_and_leaves_the_attempt_open():
+    challenge = replace(STEP, question=None, par=1, allow=("kill",))
+    async with handed_over(challenge) as (teacher, line):
+        answer = await answer_to(teacher, line, "pause 3")
+        assert answer.endswith("pause 3 is not allowed; this challenge allows kill")
+        assert not teacher.app.state.live.view.servers[3].process.paused
+        await answer_to(teacher, line, "kill 2")
+        await teacher.until(lambda: teacher.navigator.run.goal_met)
+
+
+async def test_a_read_that_would_spoil_the_task_is_refused():
+    step = replace(STEP, question=None, scene=("freeze", "put y 1 @1"))
+    async with handed_over(step) as (teacher, line):
+        assert "would change the logs" in await answer_to(teacher, line, "get x")
+        assert len(teacher.app.state.live.view.operations) == 1
+
+
 async def test_a_command_is_refused_while_a_scene_is_set():
     async with handed_over(WITHOUT_TASK) as (teacher, _line):
         teacher.navigator.again()
