@@ -32,9 +32,7 @@ PUBLIC = (
 
 def announce(assignment: Assignment, lesson: str | None) -> None:
     """Print how to hand out and grade an assignment. Raises HomeworkError."""
-    challenges = challenges_of(
-        assignment, lesson
-    )  # finds an unusable lesson before the students do
+    challenges = challenges_of(assignment, lesson)  # finds an unusable lesson at once
     to_do = to_grade = str(assignment)
     link = f"?homework={assignment}"
     alternative = "or the address of your web page (see `raftviz page`)"
