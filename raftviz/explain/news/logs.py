@@ -225,9 +225,13 @@ def _reason_for_commit(copies: Tally, term_rule: str, at: NewsContext) -> str:
 
 
 def _was_told_commit(follower: ServerView, index: int) -> bool:
-    """Return whether a follower has this commitIndex, and cannot have it from InstallSnapshot."""
+    """Return whether a follower has this commitIndex from AppendEntries.
+
+    It may also have it from InstallSnapshot, or from its own time as the leader.
+    """
     snapshot_index, _ = follower.log.snapshot or (0, 0)
-    return follower.commit_index == index and snapshot_index != index
+    is_own_commit = follower.last_commit is not None
+    return follower.commit_index == index and snapshot_index != index and not is_own_commit
 
 
 def _followers_commit(index: int, leader: ServerView, at: NewsContext) -> Statement:
