@@ -4,6 +4,9 @@ An instant is a stop if its news is worth a sentence, or if a round of heartbeat
 cluster at rest. The lab applies this rule to the present, and the screen and slides to the
 past. Nothing that is stored depends on it.
 
+On unequal links, a broadcast is one stop, at its last arrival, and the count before a majority is
+another.
+
 A *wait* is a stretch without news, or an election that cannot succeed. While a request or a
 membership change is pending, the same wait is a stop only once, so that the next is the outcome.
 A candidate with one of its two majorities is a stop only once, until some server wins.
@@ -17,7 +20,7 @@ import math
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
-from raft.core.events import Role, TimerArmed, VoteReceived
+from raft.core.events import EntriesAppended, Role, TimerArmed, VoteReceived
 from raft.core.messages import ServerId
 from raftviz.explain.instants import instants, starts_with_snapshot
 from raftviz.explain.news.dispatch import importance_of, statement_of
@@ -25,6 +28,7 @@ from raftviz.explain.news.item import News
 from raftviz.explain.news.reader import NewsReader
 from raftviz.explain.situation import situation_of
 from raftviz.explain.statement import Statement
+from raftviz.explain.unequal_links import is_count_before_majority, is_trailing_copy
 from raftviz.model.events import ClockChanged, Event, MessageDelivered, OperationReturned, Payload
 from raftviz.model.presentation import Weight
 from raftviz.model.reach import can_commit, connected_to, is_cut_off
@@ -75,12 +79,14 @@ class StopFinder:
         """The caption of the latest stop that had news. The same news is not a stop again."""
         self._told_wait: _Wait | None = None
         """The latest wait that was a stop, if anything was pending in it."""
+        self._told_copy: News | None = None
+        """The latest append that was a stop."""
         self._has_told_half_win = False
         """Whether a candidate with one of its two majorities was a stop since the last win."""
         self._has_change_ended = False
         self._reader = NewsReader()
         self._news: list[News] = []
-        """The news of the current instant."""
+        """The news of the current instant, and that of broadcasts which are still arriving."""
         self._heard: set[ServerId] = set()
         """The servers that have got a message or set a timer since the latest stop."""
 
@@ -116,9 +122,9 @@ class StopFinder:
         ``longest_wait_for_news`` has passed.
         """
         reports = self._reports(view)
-        self._news = []
+        _, self._news = self._split_news(view)
         has_candidacy = any(report.news.is_candidacy for report in reports)
-        if self._has_change_ended or any(map(self._is_worth_a_stop, reports)):
+        if self._has_change_ended or self._worth_a_stop(reports, view):
             kind = StopKind.NEWS
         elif not pending_changes and self._has_come_to_rest(view):
             kind = StopKind.NEWS if reports else StopKind.IDLE
@@ -131,12 +137,15 @@ class StopFinder:
             kind = StopKind.NEWS if has_candidacy else StopKind.SILENCE
         else:
             return None
+        self._news.clear()
         self._heard.clear()
         self._has_change_ended = False
         if reports and view.clock.rate:  # the lab looks for stops only while time runs
             best = max(reports, key=lambda report: importance_of(report.news, report.statement))
             self._told = best.statement
             self._has_told_half_win |= best.is_half_win
+            if isinstance(best.news.event.what, EntriesAppended):
+                self._told_copy = best.news
         return kind
 
     @property
@@ -152,7 +161,7 @@ class StopFinder:
         """
         reports = [
             report
-            for report in filter(self._is_worth_a_stop, self._reports(view))
+            for report in self._worth_a_stop(self._reports(view), view)
             if view.lesson_step is not None or not report.news.is_about_no_op(view)
         ]
         reports.sort(key=lambda report: importance_of(report.news, report.statement))
@@ -161,14 +170,29 @@ class StopFinder:
         return sorted(by_kind.values(), key=lambda news: news.event.sequence)
 
     def _reports(self, view: ClusterView) -> list[_Report]:
-        """Return the news of the instant that is still true."""
-        stated = [(news, statement_of(news, view)) for news in self._news]
+        """Return the news that is complete and still true."""
+        complete, _ = self._split_news(view)
+        stated = [(news, statement_of(news, view)) for news in complete]
         return [_Report(news, statement) for news, statement in stated if statement is not None]
 
-    def _is_worth_a_stop(self, report: _Report) -> bool:
+    def _split_news(self, view: ClusterView) -> tuple[list[News], list[News]]:
+        """Return the news that is complete, and that of broadcasts which are still arriving."""
+        broadcasts = {news.broadcast for news in self._news if news.broadcast}
+        arriving = {broadcast for broadcast in broadcasts if broadcast.is_arriving(view)}
+        complete = [news for news in self._news if news.broadcast not in arriving]
+        return complete, [news for news in self._news if news.broadcast in arriving]
+
+    def _worth_a_stop(self, reports: list[_Report], view: ClusterView) -> list[_Report]:
+        return [report for report in reports if self._is_worth_a_stop(report, view)]
+
+    def _is_worth_a_stop(self, report: _Report, view: ClusterView) -> bool:
         what = report.news.event.what
         if report.is_half_win:
             return not self._has_told_half_win
+        if is_count_before_majority(report.news, view):
+            return report.statement != self._told
+        if self._told_copy is not None and is_trailing_copy(report.news, self._told_copy):
+            return False
         if isinstance(what, VoteReceived):  # the vote had its stop when it was cast
             return False
         is_of_the_user = report.news.is_fault or isinstance(what, OperationReturned)
@@ -264,7 +288,7 @@ def longest_wait_for_news(view: ClusterView) -> float:
     """
     intervals = [server.timer.interval for server in _running_servers(view)]
     longest_timeout = max([view.settings.election_timeout_max, *intervals])
-    return min(longest_timeout + 2 * view.settings.delay, MAX_SECONDS_TO_STOP)
+    return min(longest_timeout + 2 * view.settings.longest_delay, MAX_SECONDS_TO_STOP)
 
 
 def is_at_rest(view: ClusterView) -> bool:

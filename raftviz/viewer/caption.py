@@ -85,9 +85,11 @@ class _Item(NamedTuple):
         return self.news.event.sequence
 
     def is_simultaneous_with(self, other: _Item) -> bool:
-        """Return whether both events happened at one instant, with no command between them."""
+        """Return whether both are of one instant or broadcast, with no command between them."""
         gap = abs(other.news.event.virtual_time - self.news.event.virtual_time)
-        return gap <= INSTANT and self.command == other.command
+        broadcast = self.news.broadcast
+        is_one_broadcast = broadcast is not None and broadcast == other.news.broadcast
+        return (gap <= INSTANT or is_one_broadcast) and self.command == other.command
 
 
 _Item.__hash__ = None  # type: ignore[assignment, method-assign]  # it holds a ``News``
