@@ -39,6 +39,13 @@ class ReadingTime:
     since: float
     until: float
 
+    @property
+    def is_full(self) -> bool:
+        return self.seconds == FULL_READING
+
+    def reaches(self, now: float) -> bool:
+        return now < self.until + INSTANT
+
     def is_over(self, now: float) -> bool:
         return now >= self.until - INSTANT
 
@@ -84,11 +91,9 @@ class ReadingPacer(Pacer):
             return []
         seconds = max(self._seconds_for(news, view) for news in told)
         lull = self._earliest_news(view) - view.time
-        is_amid_new_stops = (
-            last and last.seconds == FULL_READING and view.time < last.until + INSTANT
-        )
-        if seconds == BRIEF_READING and not is_amid_new_stops:
-            lull = max(lull, view.settings.delay)
+        if seconds == BRIEF_READING and not (last and last.is_full and last.reaches(view.time)):
+            hops = 2 if view.settings.delay_spread else 1  # the stops of a round trip are crowded
+            lull = max(lull, hops * view.settings.delay)
         bounds = [view.time + lull * place / len(told) for place in range(len(told) + 1)]
         return [
             ReadingTime(news, seconds, since, until)
@@ -146,6 +151,8 @@ class ReadingPacer(Pacer):
     def pace(self, view: ClusterView, now: float, *, is_scripted: bool = False) -> Pace:
         pace = super().pace(view, now, is_scripted=is_scripted)
         reading = None if self.is_hurrying(view, now) else self.reading(view, now)
+        if reading is not None and reading.is_full and view.settings.delay_spread:
+            pace = self._with_beat(pace, view)
         if reading is None or reading.is_over(now):
             return pace
         rate = (reading.until - reading.since) / reading.seconds

@@ -1,11 +1,14 @@
 """The automatic rate leaves time to read each stop: two seconds at first, and later less."""
 
+from itertools import pairwise
+
 import pytest
 
-from raft.core.events import EntriesTruncated, Role, RoleChanged, VoteCast
+from raft.core.events import EntriesAppended, EntriesTruncated, Role, RoleChanged, VoteCast
 from raftviz.explain.reading import FULL_READING
-from raftviz.model.events import ServerExited
-from raftviz.model.pace import HOP, Guidance
+from raftviz.model.events import MessageDelivered, MessageSent, ServerExited
+from raftviz.model.pace import BEAT, HOP, Guidance
+from raftviz.model.text.messages import MessageKind, kind_of
 from tests.raftviz.model.test_pace import ELECTED, timed, won
 
 FAILOVER = "kill leader; wait leader; wait 100ms; restart all; wait settled; wait 100ms"
@@ -91,3 +94,26 @@ def test_the_fifth_failover_takes_at_most_a_tenth_longer_than_without_reading_ti
     *_, crashed = times_of(run, lambda what: isinstance(what, ServerExited))
     *_, elected = times_of(run, won)
     assert 0 < elected - crashed <= 1.1 * FIFTH_FAILOVER_SECONDS[seed]
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_on_unequal_links_a_first_round_arrives_one_message_at_a_time(seed):
+    script = "wait 1ms; timeout 1; wait 100ms; put x 1; wait 50ms"
+    run = timed(
+        script, guidance=Guidance.INVITATION, is_watched=True, seed=seed, delay_spread=0.003
+    )
+    sent = {
+        event.what.message_id: event.what for _, event in run if isinstance(event.what, MessageSent)
+    }
+    votes = {
+        number
+        for number, sending in sent.items()
+        if kind_of(sending.message) in (MessageKind.REQUEST_VOTE, MessageKind.VOTE_GRANTED)
+    }
+    arrivals = times_of(
+        run, lambda what: isinstance(what, MessageDelivered) and what.message_id in votes
+    )
+    copies = times_of(run, lambda what: isinstance(what, EntriesAppended) and what.first_index == 2)
+    assert (len(arrivals), len(copies)) == (8, 5)
+    for times in arrivals, copies:
+        assert min(later - earlier for earlier, later in pairwise(times)) >= BEAT - 1e-6
