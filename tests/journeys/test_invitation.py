@@ -2,6 +2,7 @@
 
 import re
 from itertools import groupby
+from statistics import median
 
 import pytest
 
@@ -9,18 +10,21 @@ from raftviz.explain.reading import FULL_READING
 from raftviz.model.events import Outcome
 from raftviz.viewer.invitation import ABOUT_TERMS, offer_of
 from tests.journeys.audience import FRAME, audience_of
+from tests.journeys.guided_story import (
+    ACTION,
+    LARGE,
+    MEDIAN_SECONDS,
+    SMALL,
+    GuidedStory,
+    first_start,
+    line_of,
+)
+from tests.support.cases import only
 
-SMALL = 80, 24
 BRISK = 0.5
 """A rate at which the whole story takes seconds."""
-ACTION = re.compile(r"  (\S+)  ([A-Z]\w+)")
-"""A key on the line, and the verb of its label."""
 STORY = ["Write", "Send", "Kill", "Restart", "Partition", "Apply"]
 STORY += ["Write", "Send", "Write", "Send", "Heal"]
-
-
-def line_of(audience):
-    return audience.picture.text.splitlines()[-2]
 
 
 def wait_for_offer(audience):
@@ -45,20 +49,46 @@ def newcomer(size=SMALL, seed=3, **settings):
     return audience_of(size, seed, is_first_start=True, **{"rate": BRISK, **settings})
 
 
+def check_end(audience):
+    _, lost, survivor = audience.state.view.operations
+    assert (lost.value, lost.overwritten) == (b"2", True)
+    assert (survivor.value, survivor.outcome) == (b"3", Outcome.OK)
+    assert "The end. x=3 had a majority; x=2 is lost." in line_of(audience)
+    assert re.search("L +Tour and lessons +Esc free play", line_of(audience))
+    assert any(each.shows(r"safe: only S\d can commit. +w ") for each in audience.pictures)
+    assert "invitation = false" in audience.recorder.explorer.appearance._store.text()
+    audience.press("k")
+    assert "tour" not in audience.picture.text
+
+
+SWEEP = [(size, seed) for seed in range(1, 21) for size in (SMALL, LARGE)]
+
+
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize(("size", "seed"), [(SMALL, 3), ((90, 13), 4)])
-def test_the_line_leads_to_one_write_that_survives_and_one_that_is_overwritten(size, seed):
-    with newcomer(size, seed) as audience:
+@pytest.mark.parametrize("case", only(SWEEP, (SMALL, 3), (LARGE, 7)), ids=str)
+def test_the_line_leads_to_one_write_that_survives_and_one_that_is_overwritten(case):
+    with first_start(*case) as audience:
+        story = GuidedStory(audience).follow()
+        assert story.verbs == STORY
+        faults = {check: found for check, found in story.faults.items() if found}
+        assert faults.keys() <= {"moves at the heal"}, f"{faults}\n{audience.transcript}"
+        check_end(audience)
+
+
+@pytest.mark.thorough
+def test_the_story_has_the_same_end_in_a_short_terminal():
+    with newcomer((90, 13), seed=4) as audience:
         assert follow(audience) == STORY
-        _, lost, survivor = audience.state.view.operations
-        assert (lost.value, lost.overwritten) == (b"2", True)
-        assert (survivor.value, survivor.outcome) == (b"3", Outcome.OK)
-        assert "The end. x=3 had a majority; x=2 is lost." in line_of(audience)
-        assert re.search("L +Tour and lessons +Esc free play", line_of(audience))
-        assert any(each.shows(r"safe: only S\d can commit. +w ") for each in audience.pictures)
-        assert "invitation = false" in audience.recorder.explorer.appearance._store.text()
-        audience.press("k")
-        assert "tour" not in audience.picture.text
+        check_end(audience)
+
+
+@pytest.mark.slow
+def test_the_story_takes_about_two_minutes():
+    def seconds_with(seed):
+        with first_start(SMALL, seed) as audience:
+            return GuidedStory(audience).follow().seconds
+
+    assert median(map(seconds_with, range(1, 10))) <= MEDIAN_SECONDS
 
 
 @pytest.mark.thorough
