@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from raftviz.model.groups import groups_of
 from raftviz.picture.cells.blank import blank_canvas
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.drawing import draw_table
@@ -16,7 +17,6 @@ from raftviz.picture.cells.logs.plan import StepMemory
 from raftviz.picture.cells.logs.rows import DENSE, SPACED
 from raftviz.picture.cells.logs.table import LogTable, arrange
 from raftviz.picture.content.machines import cites_machines
-from raftviz.picture.content.sides import groups_of
 from raftviz.tui.layout.cutter import CLUSTER_ROWS
 from raftviz.tui.output.mirror import Mirror, Part
 from raftviz.tui.panels import Panels

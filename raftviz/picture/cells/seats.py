@@ -21,6 +21,7 @@ from typing import NamedTuple
 from textual.geometry import NULL_REGION, Region, Size
 
 from raft.core.messages import ServerId
+from raftviz.model.groups import Group, Groups
 from raftviz.picture.cells.bands import (
     Band,
     band_plans,
@@ -51,7 +52,6 @@ from raftviz.picture.cells.sizes import (
     WIDE_CARD,
     WIRED_CARDS,
 )
-from raftviz.picture.content.sides import Group, Groups
 
 FLAT_RING_OF_FIVE = CardRing(NARROW_CARD, (2, 3))
 """Never used: where it fits, so does a pentagon of short cards, which a partition can divide."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from raftviz.model.groups import groups_of
 from raftviz.model.screen_parts import FigureMark, ScreenPart
 from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
@@ -14,7 +15,6 @@ from raftviz.picture.content.header import HeaderFacts, wording_of
 from raftviz.picture.content.machines import owners_of, shows_machines
 from raftviz.picture.content.membership import voter_change
 from raftviz.picture.content.remarks import CommitStatus, remark_on
-from raftviz.picture.content.sides import groups_of
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.logs import UNSYNCED, shows_covered_entries
 from raftviz.picture.figure.diagram import DiagramNote, NoteTone

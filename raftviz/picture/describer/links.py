@@ -6,9 +6,10 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from raftviz.model.groups import groups_of
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.picture.content.link_faults import LinkFault, client_faults_of, faults_of
-from raftviz.picture.content.sides import Side, groups_of, sides_of
+from raftviz.picture.content.sides import Side, sides_of
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import (

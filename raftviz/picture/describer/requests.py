@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from raft.core.messages import ServerId
 from raftviz.explain.requests import missed_write
 from raftviz.model.events import Outcome
+from raftviz.model.groups import groups_of
 from raftviz.model.operation_view import OperationView
 from raftviz.model.screen_parts import FigureMark
 from raftviz.model.text.attempts import refusal_labels
@@ -20,7 +21,6 @@ from raftviz.picture.content.requests import (
     serial_of,
     server_of,
 )
-from raftviz.picture.content.sides import groups_of
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import DiagramNote, DiagramRequest, NoteTone

@@ -8,8 +8,8 @@ from functools import partial
 from raft.core.messages import ServerId
 from raftviz.api.lab import Answer
 from raftviz.menus.table import Item, OfCluster, OfLink, OfServer, Topic
+from raftviz.model.groups import groups_of
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.picture.content.sides import groups_of
 from raftviz.tui.actions.answers import Answers
 from raftviz.tui.actions.command_queue import Then
 from raftviz.viewer.keys import next_in_cycle

@@ -14,6 +14,7 @@ from raftviz.model import link_rules
 from raftviz.model.active_faults import active_faults, remedies_for_all
 from raftviz.model.active_faults.servers import SERVER_FAULTS
 from raftviz.model.events import CommandGiven, LinkChanged
+from raftviz.model.groups import groups_of
 from raftviz.model.link_rules import (
     FAULTS_BY_VERB,
     LINK_FAULTS,
@@ -26,7 +27,6 @@ from raftviz.model.link_rules import (
 from raftviz.picture.cells.seats import seating
 from raftviz.picture.cells.wires.faults import faults_on_wires
 from raftviz.picture.cells.wires.routes import wiring
-from raftviz.picture.content.sides import groups_of
 from tests.raftviz.diagnosis.stall_runs import watch
 
 FAULTS = (*LINK_FAULTS, *SERVER_FAULTS)

@@ -7,9 +7,9 @@ from dataclasses import replace
 import pytest
 
 from raftviz.lesson import load
+from raftviz.model.groups import groups_of
 from raftviz.model.screen_parts import ALL_MARKS
 from raftviz.picture.cells.seats import seating
-from raftviz.picture.content.sides import groups_of
 from raftviz.tui.layout.arrangement import Situation
 from raftviz.tui.layout.regions import arrange
 from raftviz.viewer.panel_names import LOGS

@@ -12,7 +12,7 @@ from raftviz.commands.network import Partition
 from raftviz.lesson.referee.effects import effects
 from raftviz.menus.proposals import proposals
 from raftviz.menus.table import OfCluster, OfLink, OfServer, menu_of
-from raftviz.picture.content.sides import groups_of
+from raftviz.model.groups import groups_of
 from raftviz.viewer.keys import KEYS, KEYS_BY_NAME
 from raftviz.viewer.messages import arrival
 from raftviz.viewer.split import PendingSplit

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from raftviz.explain.news.own_machine import divergence
+from raftviz.model.groups import groups_of
 from raftviz.picture.cells.logs.columns import Logs
 from raftviz.picture.cells.logs.form import (
     BIG_FLAT_BOX,
@@ -30,7 +31,6 @@ from raftviz.picture.cells.logs.plan import (
     spare_lines,
 )
 from raftviz.picture.cells.logs.rows import MAX_UNGROUPED, Rows, Spacing, arrange_rows
-from raftviz.picture.content.sides import groups_of
 from raftviz.viewer.screen import ScreenState
 
 BLOCK_FOOTER_LINES = 5

@@ -11,11 +11,11 @@ from functools import cache
 from typing import NamedTuple
 
 from raft.core.events import Role
+from raftviz.model.groups import groups_of
 from raftviz.picture.cells.logs.columns import Column, ColumnWidths, Logs
 from raftviz.picture.cells.logs.form import USUAL_COMMAND, EntryForm, column_widths
 from raftviz.picture.cells.logs.majority_lines import lines_for_majorities
 from raftviz.picture.content.labels import text_width
-from raftviz.picture.content.sides import groups_of
 from raftviz.viewer.forecast import Forecast, forecast_of
 from raftviz.viewer.screen import ScreenState
 

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from raft.core.messages import Entry
 from raftviz.explain.news.own_machine import divergence
+from raftviz.model.groups import groups_of
 from raftviz.model.screen_parts import PROGRESS_MARKS, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.logs.block import block_rows, plan_block, suits_boxes
@@ -50,7 +51,6 @@ from raftviz.picture.cells.logs.snapshots import least_width
 from raftviz.picture.content.configurations import EntryLabels
 from raftviz.picture.content.entries import ranges
 from raftviz.picture.content.machines import cites_machines
-from raftviz.picture.content.sides import groups_of
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.style.widths import width_of
 from raftviz.viewer.screen import ScreenState

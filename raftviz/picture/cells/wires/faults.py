@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
+from raftviz.model.groups import cached_by_links
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.wires.routes import Wiring
 from raftviz.picture.content.link_faults import CUT_LABELS, LinkFault, LinkFaults, faults_of
-from raftviz.picture.content.sides import cached_by_links
 
 
 @cached_by_links

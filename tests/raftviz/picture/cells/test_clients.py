@@ -5,9 +5,9 @@ import pytest
 from raft.core.events import Role
 from raftviz.commands.clients import OPERATION_SECONDS
 from raftviz.model import events as ev
+from raftviz.model.groups import groups_of
 from raftviz.picture.cells.clients import Wire, clients_of, wires_of
 from raftviz.picture.cells.seats import seating
-from raftviz.picture.content.sides import groups_of
 from raftviz.viewer.lab import LabStatus
 from tests.raftviz.picture.clusters import cluster, emit, kill, picture, split
 

@@ -7,6 +7,7 @@ from hypothesis import assume, example, given, settings
 from hypothesis import strategies as st
 
 from raft.core.events import Role
+from raftviz.model.groups import in_seating_order
 from raftviz.picture.cells.blank import blank_canvas
 from raftviz.picture.cells.clients import Wire
 from raftviz.picture.cells.frame import ClientWires
@@ -14,7 +15,6 @@ from raftviz.picture.cells.seats import seating
 from raftviz.picture.cells.sizes import WIDE_CARD
 from raftviz.picture.cells.wires.paint import draw_client_wires
 from raftviz.picture.cells.wires.routes import Wiring, wiring
-from raftviz.picture.content.sides import in_seating_order
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.viewer.screen import ScreenState
 from raftviz.viewer.split import PendingSplit

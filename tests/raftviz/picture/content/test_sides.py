@@ -6,8 +6,9 @@ import pytest
 
 from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind
+from raftviz.model.groups import groups_of
 from raftviz.picture.cells.seats import seating
-from raftviz.picture.content.sides import groups_of, sides_of
+from raftviz.picture.content.sides import sides_of
 from tests.raftviz.picture.clusters import CUT, cluster, kill, members, split
 
 

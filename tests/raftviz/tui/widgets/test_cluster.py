@@ -11,13 +11,13 @@ from textual.geometry import Region
 from raft.core.events import Role
 from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
+from raftviz.model.groups import in_seating_order
 from raftviz.picture.cells.cards.full import block_digits
 from raftviz.picture.cells.cards.glide import GLIDE_SECONDS
 from raftviz.picture.cells.grids import grid_height
 from raftviz.picture.cells.legend import symbols
 from raftviz.picture.cells.seats import seating
 from raftviz.picture.cells.sizes import TINY_CARD
-from raftviz.picture.content.sides import in_seating_order
 from raftviz.script.subject import Subject
 from raftviz.style.palette import Palette
 from raftviz.style.theme import DARK, THEMES

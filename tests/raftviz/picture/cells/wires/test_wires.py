@@ -22,6 +22,7 @@ from raftviz.model.events import (
     MessageHeld,
     MessageSent,
 )
+from raftviz.model.groups import groups_of
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.clients import Wire
 from raftviz.picture.cells.frame import ClientWires, Frame
@@ -35,7 +36,6 @@ from raftviz.picture.cells.wires.paint import (
 )
 from raftviz.picture.cells.wires.routes import Wiring, wiring
 from raftviz.picture.cells.wires.traffic import traffic_of
-from raftviz.picture.content.sides import groups_of
 from raftviz.script.subject import NO_SUBJECT, Subject, parse_subject
 from raftviz.viewer.messages import LOST
 from raftviz.viewer.screen import ScreenState
