@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftviz.model.groups import groups_of
 from raftviz.picture.cells.blank import blank_canvas
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.logs.drawing import draw_table
@@ -126,7 +125,7 @@ class PhonePictures:
         if not self._is_crowded:
             return min(SPACED * servers + LOGS_EXTRA_ROWS, PHONE_ROWS)
         rows = DENSE * servers + DENSE_LOGS_EXTRA_ROWS + lines_for_majorities(state, PHONE_WIDTH)
-        sides = len(groups_of(state.view))
+        sides = len(state.shown.division.groups)
         if sides > 1 and cites_machines(state):
             rows += sides  # the boundary has taken the rows of the states
         return min(rows, PHONE_ROWS)

@@ -38,6 +38,7 @@ from raftviz.viewer.concealment import concealed, is_injected_loss
 from raftviz.viewer.feed import History
 from raftviz.viewer.load import LoadHistory
 from raftviz.viewer.messages import MessageLooks
+from raftviz.viewer.partition import Division, LastPartition
 from raftviz.viewer.roles import RoleHistory
 from raftviz.viewer.stall_watch import StallWatch
 
@@ -105,6 +106,7 @@ class Moment:
     load: LoadHistory = field(default_factory=LoadHistory)
     roles: RoleHistory = field(default_factory=RoleHistory)
     overwrites: Overwrites = field(default_factory=Overwrites)
+    last_partition: LastPartition = field(default_factory=LastPartition)
     last_leader: ServerId | None = None
     committed: Committed = field(default_factory=Committed)
     """The entries known to be committed.
@@ -172,6 +174,11 @@ class Moment:
         if self._fault_count is None:
             self._fault_count = len(active_faults(self.view))
         return self._fault_count
+
+    @property
+    def division(self) -> Division:
+        """The sides by which the picture is arranged. They outlast a partition for a while."""
+        return self.last_partition.division(self.view)
 
     @property
     def stall(self) -> ClusterStall | None:
@@ -284,6 +291,7 @@ class Moment:
         self.progress.apply(event, view)
         self.load.apply(event, view)
         self.overwrites.apply(event, view)
+        self.last_partition.apply(event, view)
         self.pacer.apply(event, view)
         if isinstance(event.what, ClockChanged) and _differ_in_rate(event.what, view.clock):
             self.rate_changed_in = event.sequence

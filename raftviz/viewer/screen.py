@@ -214,12 +214,14 @@ class ScreenState:
         self.set_up_end = self.live.view.sequence
         for moment in filter(None, (self.live, self.masked)):
             self._forget_set_up_in(moment)
+            moment.last_partition.forget()
 
     def forget_set_up(self) -> None:
         """Leave out the events so far, if they are the invented run that led to an example."""
         if self._lesson.example:
             self.set_up_end = self.live.view.sequence
             self._forget_set_up_in(self.live)
+            self.live.last_partition.forget()
 
     def _forget_set_up_in(self, moment: Moment) -> None:
         moment.caption.forget(moment.view)

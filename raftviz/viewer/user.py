@@ -80,9 +80,11 @@ class ServerSelection:
     """Whether the why panel lists only the decisions of the chosen server."""
     pending_cut: PendingCut | None = None
     pending_split: PendingSplit | None = None
+    applied_split: PendingSplit | None = None
+    """The last split that the user has confirmed."""
 
     def clear(self) -> None:
-        self.chosen = self.pending_cut = self.pending_split = None
+        self.chosen = self.pending_cut = self.pending_split = self.applied_split = None
 
 
 @dataclass(slots=True)

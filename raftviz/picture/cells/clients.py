@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from dataclasses import replace
 
 from textual.geometry import Region
 
@@ -25,7 +25,10 @@ from raftviz.picture.content.requests import (
     rivals_of,
     server_of,
 )
+from raftviz.viewer.partition import Division
 
+CLIENT_NAME = "client"
+"""The title of a picture's only client."""
 LISTED = 3
 """The most requests that a box lists."""
 MIN_LISTING_WIDTH = 21
@@ -65,48 +68,36 @@ class Client:
     """What an idle client says that the key w does."""
 
 
-def clients_of(view: ClusterView, seating: Seating, *, can_write: bool = False) -> list[Client]:
-    """Return a client for each side that has a request, or else one idle client by the leader."""
-    if not any(seating.clients):
+def clients_of(
+    view: ClusterView, seating: Seating, division: Division, *, can_write: bool = False
+) -> list[Client]:
+    """Return a client for each side that has room for one. It keeps its seat and its name."""
+    seated = [side for side, region in enumerate(seating.clients) if region]
+    if not seated:
         return []
-    side_of = _client_sides(seating)
-    requests: dict[int, list[OperationView]] = {}
-    for operation in current_operations(view, is_partitioned=len(seating.groups) > 1):
-        side = side_of[server_of(operation)]
-        requests.setdefault(side, []).append(operation)
-    if not requests:
-        region = seating.clients[side_of[view.leader]]
-        action = "writes" if view.settings.supports.key_value else "proposes"
-        return [Client(region, "client", operations=(), can_write=can_write, action=action)]
+    side_of = {server: side for side in seated for server in seating.groups[side]}
+    requests: dict[int, list[OperationView]] = {side: [] for side in seated}
+    for operation in current_operations(view, division):
+        server = server_of(operation)
+        side = side_of[server] if server in side_of else seated[0]
+        requests[side].append(operation)
+    action = "writes" if view.settings.supports.key_value else "proposes"
     clients = []
-    by_lowest_id = sorted(requests, key=lambda side: seating.groups[side])  # lessons name client A
+    by_lowest_id = sorted(seated, key=lambda side: seating.groups[side])  # lessons name client A
     for number, side in enumerate(by_lowest_id):
-        name = f"client {client_letter(number)}" if len(requests) > 1 else "client"
-        clients.append(_client(view, seating.clients[side], name, requests[side]))
+        name = f"client {client_letter(number)}" if len(seated) > 1 else CLIENT_NAME
+        idle = Client(seating.clients[side], name, (), can_write=can_write, action=action)
+        clients.append(_with_requests(idle, view, requests[side]) if requests[side] else idle)
     return clients
 
 
-def _client_sides(seating: Seating) -> Mapping[ServerId | None, int]:
-    """Map each server to the number of the side whose client shows the requests to that server.
-
-    A side is a part of a partitioned network; a whole network has one. That is the server's own
-    side if it has room for a client. For any other key it is the first side that has room, and
-    there must be one.
-    """
-    sides = [side for side, region in enumerate(seating.clients) if region]
-    side_of: dict[ServerId | None, int] = defaultdict(lambda: sides[0])
-    for side in sides:
-        for server in seating.groups[side]:
-            side_of[server] = side
-    return side_of
-
-
-def _client(view: ClusterView, region: Region, name: str, requests: list[OperationView]) -> Client:
-    """Return the client in ``region`` for a side's requests, which are oldest first.
+def _with_requests(client: Client, view: ClusterView, requests: list[OperationView]) -> Client:
+    """Return a client with its side's requests, which are oldest first.
 
     Under load it lists the latest requests. Otherwise it lists the last one and its rivals. In too
     few rows, a rival that has gone on since the last one ended takes precedence.
     """
+    region = client.region
     *earlier, latest = requests
     if view.load:
         capacity = _rows_of(region) if region.width >= MIN_LISTING_WIDTH else 1
@@ -118,9 +109,9 @@ def _client(view: ClusterView, region: Region, name: str, requests: list[Operati
         shown = by_priority[-_rows_of(region) :]
         shown.sort(key=lambda operation: operation.id)
     has_several = view.load or len({operation.server for operation in shown}) > 1
-    return Client(
-        region=region,
-        name="clients" if has_several else name,
+    return replace(
+        client,
+        name="clients" if has_several and client.name == CLIENT_NAME else client.name,
         operations=tuple(shown),
         more=_pending(requests) - _pending(shown),
         lacking_writes=frozenset(read.id for read in shown if missed_write(read, view)),

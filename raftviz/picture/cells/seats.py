@@ -114,6 +114,12 @@ def seating(groups: Groups, width: int, height: int) -> Seating:
     return wired_ring or _ring_without_wires(group, size) or _one_grid(groups, size)
 
 
+@lru_cache(maxsize=8)
+def without_boundaries(seats: Seating) -> Seating:
+    """Return the same seats once their partition is healed, so that wires connect the sides."""
+    return replace(seats, boundaries=(), labels=(NULL_REGION,) * len(seats.groups))
+
+
 def _whole_row(size: Size, y: int) -> Region:
     """Return a row of the panel, without the margins."""
     return Region(MARGIN, y, size.width - 2 * MARGIN, 1)

@@ -15,6 +15,7 @@ from raftviz.model.text.attempts import failure_labels
 from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.emphasis import Emphasis
+from raftviz.viewer.partition import Division
 
 WAITING = "waiting…"
 LONGEST_TEXT = 80
@@ -31,13 +32,13 @@ class RequestResult(NamedTuple):
     emphasis: Emphasis
 
 
-def current_operations(view: ClusterView, *, is_partitioned: bool) -> Sequence[OperationView]:
+def current_operations(view: ClusterView, division: Division) -> Sequence[OperationView]:
     """Return the operations that a client may show, oldest first.
 
     During a partition, answers from before it are left out: an old "OK" on the minority's side
     would suggest that the minority can commit.
     """
-    since = view.rewired_in if is_partitioned else 0
+    since = division.since if division.has_sides else 0
     return [
         operation
         for operation in view.operations
@@ -65,7 +66,7 @@ def rivals_of(latest: OperationView, earlier: Sequence[OperationView]) -> list[O
 
 
 def client_letter(number: int) -> str:
-    """Return the name of a side's client. The sides that have one count from 0, by lowest id."""
+    """Return the name of a side's client. The sides count from 0, by lowest id."""
     return ascii_uppercase[number % len(ascii_uppercase)]
 
 

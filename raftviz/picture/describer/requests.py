@@ -24,6 +24,7 @@ from raftviz.picture.content.requests import (
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import DiagramNote, DiagramRequest, NoteTone
+from raftviz.viewer.partition import Division
 
 MAX_REQUESTS = 3
 """The most requests of one side's client. Unless they are marked, more only build the logs."""
@@ -35,7 +36,7 @@ def requests_in(focus: Focus) -> tuple[DiagramRequest, ...]:
     if view.load:
         return ()
     groups = sorted(groups_of(view))
-    current = current_operations(view, is_partitioned=len(groups) > 1)
+    current = current_operations(view, Division(groups_of(view), view.rewired_in))
     by_side = ([each for each in current if server_of(each) in group] for group in groups)
     clients = [operations for operations in by_side if operations]
     shown = [_shown(operations, focus)[-MAX_REQUESTS:] for operations in clients]

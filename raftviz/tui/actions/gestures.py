@@ -133,6 +133,7 @@ class Gestures:
             return True
         state.selection.pending_cut = state.selection.pending_split = None
         if split is not None and key == "read":
+            state.selection.applied_split = split
             self.run_all([split.command])
             return True
         return key == "leave" and (cut is not None or split is not None)

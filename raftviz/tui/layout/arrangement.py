@@ -64,6 +64,7 @@ class Situation:
     is_loaded: bool = False
     """Whether clients generate a load, which calls for the graphs."""
     is_partitioned: bool = False
+    """Whether the pictures are arranged by the sides of a partition, even a healed one."""
     previews_partition: bool = False
     is_changing_voters: bool = False
     """Whether the voters are changing, so that the logs may show two majorities."""

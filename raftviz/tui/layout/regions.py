@@ -179,8 +179,8 @@ class _ExplorerLayout:
             has_two_rows = area.height >= NARROW_CAPTION_ROWS
         elif area.width < WIDE_SCREEN:
             has_two_rows = area.height >= CAPTION_ROWS
-        else:
-            has_two_rows = False
+        else:  # the outcome of a heal needs the second row, and must not move the logs
+            has_two_rows = situation.is_partitioned and area.height >= CAPTION_ROWS
         return self._cutter.bottom("caption", area, 2 if has_two_rows else 1)
 
     def _strips(self, area: Region) -> Region:

@@ -51,8 +51,9 @@ def draw_table(
     The parts that a lesson has not yet introduced (``state.lesson.hidden``) are left out.
     """
     draw_grid(canvas, state, table)
-    for y in table.rows.boundaries:
-        draw_dashes(canvas, y, state.palette, phase=left)
+    if not state.shown.division.is_healed:
+        for y in table.rows.boundaries:
+            draw_dashes(canvas, y, state.palette, phase=left)
     marks = draw_marks(canvas, state, table)
     if table.rows.hidden:
         draw_hidden_count(canvas, state.palette, table.rows.hidden, names_key=offers_enlarging)

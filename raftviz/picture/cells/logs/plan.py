@@ -11,7 +11,6 @@ from functools import cache
 from typing import NamedTuple
 
 from raft.core.events import Role
-from raftviz.model.groups import groups_of
 from raftviz.picture.cells.logs.columns import Column, ColumnWidths, Logs
 from raftviz.picture.cells.logs.form import USUAL_COMMAND, EntryForm, column_widths
 from raftviz.picture.cells.logs.majority_lines import lines_for_majorities
@@ -93,7 +92,7 @@ def spare_lines(state: ScreenState, plan: EntryPlan, height: int) -> int:
     view = state.view
     if not plan.form.is_boxed:
         return height - INDEX_LINES - len(view.servers) * plan.form.lines
-    boundaries = len(groups_of(view)) - 1
+    boundaries = len(state.shown.division.groups) - 1
     return height - INDEX_LINES - len(view.servers) * plan.pitch - boundaries
 
 

@@ -9,7 +9,6 @@ from typing import NamedTuple
 
 from raft.core.messages import Entry
 from raftviz.explain.news.own_machine import divergence
-from raftviz.model.groups import groups_of
 from raftviz.model.screen_parts import PROGRESS_MARKS, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.logs.block import block_rows, plan_block, suits_boxes
@@ -308,7 +307,7 @@ def _stacks_entries(state: ScreenState, panel: _Panel) -> bool:
     if cites_machines(state) and panel.width >= _WIDE:  # entries of one line keep their commands
         other_lines += 1
     if for_majorities := lines_for_majorities(state, panel.width):
-        other_lines += for_majorities + len(groups_of(state.view)) - 1
+        other_lines += for_majorities + len(state.shown.division.groups) - 1
     if panel.height < SPACED * row_count + other_lines:
         return False
     if panel.is_main:
@@ -362,8 +361,8 @@ def _spacings(
         return Spacing(AIRY), Spacing(SPACED)
     if not is_airy:
         return (Spacing(SPACED),)
-    is_partitioned = len(groups_of(state.view)) > 1  # the last side then has a remark
-    return Spacing(AIRY, footer_lines=2 if is_partitioned else 0), Spacing(SPACED)
+    has_sides = state.shown.division.has_sides  # the last side then has a remark
+    return Spacing(AIRY, footer_lines=2 if has_sides else 0), Spacing(SPACED)
 
 
 def _logs_of(state: ScreenState, servers: Sequence[ServerView], *, is_dense: bool) -> Logs:
@@ -386,7 +385,7 @@ def _rows(
     }
     return arrange_rows(
         state.view,
-        groups_of(state.view),
+        state.shown.division.groups,
         height,
         spacings=spacings,
         boundaries=boundaries,

@@ -195,7 +195,7 @@ async def test_an_overwritten_write_has_its_reason_on_the_wire_and_fails_in_the_
     state = await state_after(f"isolate 4; put x 1 @4; {NEW_LEADER_WRITES}; heal; advance 100ms")
     assert state.view.operations[0].overwritten
     assert not re.search("not leader|refused|redirect|try S", picture(state, LARGE))
-    assert re.search("x=1.* failed", picture(state, LARGE))
+    assert re.search("x=1.*\n?.* failed", picture(state, LARGE))
     assert "overwritten" in picture(state, LARGE)
     assert "overwritten" in "\n".join(drawn(DiagramPanel, state, 118, 30))
 

@@ -63,8 +63,9 @@ def position_of(kind, events):
 def drawn_sender(events):
     """Return the server from which the picture after these events draws a reply, if any."""
     view = Moment.after(events).view
-    (wire,) = wires(view, view.time)
-    return wire.server if wire and wire.is_reply else None
+    senders = [wire.server for wire in wires(view, view.time) if wire and wire.is_reply]
+    assert len(senders) <= 1
+    return senders[0] if senders else None
 
 
 @pytest.mark.thorough_variants

@@ -135,8 +135,14 @@ def test_a_terminal_below_the_minimum_has_no_arrangement(size):
     ("size", "cluster"), list(zip(USUAL, [(50, 20), (54, 24), (62, 25), (108, 23)], strict=True))
 )
 def test_the_cluster_keeps_its_size_through_a_partition(size, cluster):
-    for activity in ({}, {"is_partitioned": True}):
-        assert regions(size, **activity)["cluster"].size == cluster
+    whole, divided = (
+        arrange(*size, Situation(is_partitioned=is_partitioned), needs())
+        for is_partitioned in (False, True)
+    )
+    assert whole.regions["cluster"].size == cluster
+    width, height = divided.regions["cluster"].size
+    lost_spare_rows = whole.spare_cluster_rows - divided.spare_cluster_rows
+    assert (width, height + lost_spare_rows) == cluster
 
 
 @pytest.mark.parametrize("size", [(90, 13), *USUAL, (200, 50)])
