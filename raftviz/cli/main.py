@@ -8,6 +8,7 @@ import click
 
 from raftviz import __version__
 from raftviz.api.flags import lab_options, on_command_line, resolve_options
+from raftviz.api.free_play import for_free_play
 from raftviz.cli.explorer import appearance_options, explore
 from raftviz.cli.usage import SectionedGroup, examples
 from raftviz.model.simulation import SIMULATION_VERSION
@@ -75,4 +76,5 @@ def main(context: click.Context, /, **given: Any) -> None:
     network and clock you control. Press n there to move on, k to kill the leader, and ? for help.
     """
     if context.invoked_subcommand is None:
-        context.exit(explore(resolve_options(on_command_line(context, given), on_screen=True)))
+        settings = for_free_play(on_command_line(context, given))
+        context.exit(explore(resolve_options(settings, on_screen=True)))

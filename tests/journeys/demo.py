@@ -3,7 +3,7 @@
 import re
 
 from tests.journeys.audience import audience_of
-from tests.journeys.plans import read_plan
+from tests.journeys.plans import PAGE, read_plan
 from tests.journeys.proofs import proof_of
 
 HEADING = "A 15-minute demo"
@@ -16,13 +16,13 @@ MAX_PAUSE_IN_ROW = 10
 
 def audience_of_demo(size):
     command, _ = read_plan(HEADING)
-    assert command == "raftviz --seed 7 --rate 0"
-    return audience_of(size, seed=7, rate=0.0)
+    assert command == "raftviz --seed 7 --delay-spread 3ms --rate 0"
+    return audience_of(size, seed=7, delay_spread=0.003, rate=0.0)
 
 
-def give_demo(audience, pause):
+def give_demo(audience, pause, page=PAGE):
     """Press the plan's keys, check its cues, and return the proofs of its stops and its rows."""
-    _, rows = read_plan(HEADING)
+    _, rows = read_plan(HEADING, page)
     proofs = []
     for minute, (keys, cues) in enumerate(rows):
         for number, key in enumerate(keys, start=1):

@@ -6,10 +6,11 @@ from string import ascii_uppercase
 
 import pytest
 
+from raftviz.api.free_play import FREE_PLAY_SPREAD
 from raftviz.lesson import load
 from tests.journeys import demo
 from tests.journeys.audience import audience_of, audience_of_lesson
-from tests.journeys.plans import read_plan
+from tests.journeys.plans import FORMER_DEMO, read_plan
 from tests.journeys.proofs import CLASSROOM, check_stored
 from tests.support.cases import slow
 
@@ -32,7 +33,7 @@ AT = r"( ?→ ?S\d)?"
 """The server of a request in the client's box, which names it if there is room."""
 MAX_PRESSES = 12
 """The most presses of next from one sentence of the README to the following one."""
-DEMO_PRESSES = 30
+DEMO_PRESSES = 36
 NEVER = "stalled", "No answer to clients", "lost/s", r"\bnop\b", "too fast to follow"
 
 
@@ -161,7 +162,7 @@ def go_on_until(audience, pattern, pause):
 @pytest.mark.thorough_variants
 @at_every_size_and_pace((LARGE, TALKING), (SMALL, LECTURING))
 def test_the_first_five_minutes(size, pause):
-    with audience_of(size, seed=7, is_first_start=True) as audience:
+    with audience_of(size, seed=7, delay_spread=FREE_PLAY_SPREAD, is_first_start=True) as audience:
         audience.wait_for("Esc hides", "n next")
         audience.pause(pause)
         audience.wait_for("★ leader")
@@ -170,7 +171,7 @@ def test_the_first_five_minutes(size, pause):
         audience.press("Esc", "Space")
         audience.pause(pause)
         audience.press("k")
-        go_on_until(audience, r"▌ S\d wins term 2", pause)
+        go_on_until(audience, r"▌ S\d wins term [2-9]", pause)
         audience.press("y")
         audience.wait_for("is_quorum")
         audience.press("Esc", "r")
@@ -232,6 +233,12 @@ def test_the_demo_of_fifteen_minutes(size, pause, pytestconfig):
         check_captions_agree_with_header(audience.pictures)
     if size == CLASSROOM and pause == TALKING:
         check_stored("demo", proofs, pytestconfig)
+
+
+@pytest.mark.thorough
+def test_the_demos_former_command_and_keys_tell_the_same_story():
+    with audience_of(CLASSROOM, seed=7, rate=0.0) as audience:
+        demo.give_demo(audience, AT_ONCE, FORMER_DEMO)
 
 
 def marked_right(picture):

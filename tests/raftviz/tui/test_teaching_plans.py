@@ -132,8 +132,9 @@ async def play(pilot, rows, pause):
 @pytest.mark.parametrize("size", [SMALLEST, LARGE], ids=["smallest", "large"])
 async def test_the_demo(size):
     command, rows = read_plan("A 15-minute demo")
-    assert command == "raftviz --seed 7 --rate 0"
-    async with explorer(size, LabOptions(seed=7, rate=0.0, auto_rate=True)) as pilot:
+    assert command == "raftviz --seed 7 --delay-spread 3ms --rate 0"
+    options = LabOptions(seed=7, delay_spread=0.003, rate=0.0, auto_rate=True)
+    async with explorer(size, options) as pilot:
         await play(pilot, rows, pause=0)
 
 
