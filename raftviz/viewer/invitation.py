@@ -9,18 +9,18 @@ from __future__ import annotations
 from itertools import pairwise
 
 from raft.core.events import Role
-from raft.core.messages import EntryKind
+from raft.core.messages import EntryKind, ServerId
 from raft.core.value import value
 from raftviz.commands.language import Command
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.time import Thaw
-from raftviz.explain.ballots import candidates_of, election_term, supporters_of
+from raftviz.explain.ballots import candidates_of, election_term
 from raftviz.explain.effects import command_of
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.key_value import writes_in
 from raftviz.model.operation_view import OperationView
 from raftviz.model.quorum import is_quorum, votes_of
-from raftviz.model.reach import can_commit, connected_to, reaches_quorum
+from raftviz.model.reach import can_commit, connected_to, gets_requests, reaches_quorum
 from raftviz.model.server_view import ServerView
 from raftviz.model.stranded import LATEST_REQUESTS, is_with_minority
 from raftviz.model.text.servers import names_of
@@ -39,6 +39,7 @@ ABOUT_VOTES = "A term is a round of voting: one vote each."
 ABOUT_TERMS = "Only one server can get a majority of a term's votes."
 WATCH_WRITE = "Watch the logs: a write commits once a majority stores it."
 WATCH_CATCH_UP = "The leader sends what a follower lacks, and says what is committed."
+SURVIVED = "The cluster has survived a crash."
 WATCH_CONTEST = "Watch the logs: which write survives?"
 _NUMBERS = dict(enumerate(("Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"), 2))
 
@@ -118,40 +119,52 @@ def _next_without_faults(leader: ServerView, moment: Moment) -> Offer:
     if not _has_leader_crashed(moment):
         return Offer(f"{latest} is committed: it cannot be lost.", "kill", "Kill the leader")
     if not _can_have_two_leaders(view):
-        return Offer(f"The end. {latest} has survived a crash.", is_last=True)
+        return Offer(f"The end. {SURVIVED}", is_last=True)
     lost = [write for write in _writes(view) if _is_lost(write, leader)]
     if not lost:
-        return Offer("The cluster survived the crash.", "partition", "Partition the network")
+        return Offer(SURVIVED, "partition", "Partition the network")
     outcome = f"The end. {latest} had a majority; {_name_of(lost[-1])} is lost."
     return Offer(outcome, is_last=True)
 
 
 def _about_new_leader(leader: ServerView) -> str:
     """Explain the leader's no-op, which nobody has asked for, or else say who leads."""
-    entry = leader.log.known_entry(leader.log.last_index)
-    if entry is None or (entry.kind, entry.term) != (EntryKind.NOOP, leader.term):
-        return f"S{leader.id} leads, so writes go to it."
-    return f"S{leader.id} logged an empty entry. t{entry.term} means term {entry.term}."
+    if _ends_with_own_no_op(leader):
+        return f"S{leader.id} logged an empty entry. t{leader.term} means term {leader.term}."
+    return f"S{leader.id} leads, so writes go to it."
 
 
 def _next_in_partition(leader: ServerView, view: ClusterView) -> Offer:
-    """Return a write for each leader that has had none since the partition, and then the repair."""
-    old = next((each for each in _leaders(view) if not reaches_quorum(each, view)), None)
-    if old is None:
+    """Return a write for each side that has had none since the partition, and then the repair."""
+    rivals = [each for each in _leaders(view) if each is not leader]
+    if not rivals:
         return Offer(f"S{leader.id} leads the majority, with no rival.", "heal", "Heal the network")
-    if any(view.servers[peer].log.recency < old.log.recency for peer in connected_to(old, view)):
+    if any(can_commit(rival, view) or rival.process.paused for rival in rivals):
+        return Offer("", "heal", "Heal the network")
+    if any(_is_replicating(rival, view) for rival in rivals):
         return Offer(WATCH_WRITE)
-    stranded = _write_to(old, view)
+    stranded = next(filter(None, (_write_to(rival, view) for rival in rivals)), "")
     committed = _write_to(leader, view)
+    write_again = "Write to the other leader" if len(rivals) == 1 else "Write to another leader"
     if stranded and committed:
         sentence = f"{committed} is committed, {stranded} is not."
         return Offer(sentence, "heal", "Heal the network")
     if stranded:
-        return Offer(f"{stranded} gets no majority.", "put", "Write to the other leader")
+        return Offer(f"{stranded} gets no majority.", "put", write_again)
     if committed:
-        return Offer(f"{committed} is committed.", "put", "Write to the other leader")
-    sentence = f"Two leaders, yet safe: only S{leader.id} can commit."
-    return Offer(sentence, "put", "Write to either")
+        return Offer(f"{committed} is committed.", "put", write_again)
+    sentence = f"{_in_words(len(rivals) + 1)} leaders, yet safe: only S{leader.id} can commit."
+    return Offer(sentence, "put", "Write to either" if len(rivals) == 1 else "Write to one")
+
+
+def _is_replicating(leader: ServerView, view: ClusterView) -> bool:
+    """Return whether a server that still follows a leader lacks some of its entries."""
+    peers = (view.servers[peer] for peer in connected_to(leader, view))
+    return any(peer.term <= leader.term and peer.log.recency < leader.log.recency for peer in peers)
+
+
+def _in_words(count: int) -> str:
+    return _NUMBERS.get(count, str(count))
 
 
 def _repair(view: ClusterView, sentence: str) -> Offer | None:
@@ -174,8 +187,7 @@ def _offer_in_stall(moment: Moment, sentence: str) -> Offer:
 def introduction(view: ClusterView) -> str:
     """Return the sentence that says what the screen shows."""
     size = len(view.servers)
-    servers = _NUMBERS.get(size, size)
-    subject = f"{servers} servers share one log" if size > 1 else "One server keeps a log"
+    subject = f"{_in_words(size)} servers share one log" if size > 1 else "One server keeps a log"
     is_slow = view.clock.auto_rate or view.clock.rate < 1
     return f"{subject}, in slow motion." if is_slow else f"{subject}."
 
@@ -185,16 +197,25 @@ def _election_to_watch(view: ClusterView) -> str:
     is_first = not view.journal.wins and view.term <= 1
     hopeful = [server for server in candidates_of(view) if reaches_quorum(server, view)]
     if not hopeful:
-        return f"{introduction(view)} Bars are election timers." if is_first else WATCH_TIMERS
+        if is_first:
+            return f"{introduction(view)} Bars are election timers."
+        return WATCH_TIMERS if _will_time_out(view) else ""
     newest = hopeful[0]
     rivals = [server.id for server in hopeful if election_term(server) == election_term(newest)]
     if len(rivals) > 1:
-        return f"{names_of(rivals)} timed out, but a server votes once per term."
-    if newest.role is Role.CANDIDATE and supporters_of(newest, view) - {newest.id}:
-        return f"{ABOUT_VOTES} S{newest.id} needs {_needs(newest, view)}."
-    if is_first:
-        return f"{introduction(view)} S{newest.id}'s timer ran out."
-    return f"A timer that runs out starts an election: S{newest.id} needs {_needs(newest, view)}."
+        return f"{names_of(rivals)} compete, but a server votes once per term."
+    return f"{ABOUT_VOTES} S{newest.id} needs {_needs(newest, view)}."
+
+
+def _will_time_out(view: ClusterView) -> bool:
+    """Return whether a follower that reaches a majority gets no heartbeats."""
+    leaders = [leader for leader in _leaders(view) if leader.process.is_running]
+    for server in view.servers.values():
+        current = (leader for leader in leaders if leader.term >= server.term)
+        is_led = any(gets_requests(server.id, leader, view) for leader in current)
+        if server.role is Role.FOLLOWER and reaches_quorum(server, view) and not is_led:
+            return True
+    return False
 
 
 def _needs(candidate: ServerView, view: ClusterView) -> str:
@@ -211,18 +232,28 @@ def _progress_to_watch(leader: ServerView, view: ClusterView) -> str:
     reached = connected_to(leader, view)
     last_index = leader.log.last_index
     informed = {server for server in reached if view.servers[server].commit_index >= last_index}
-    latest_writes = _writes(view)[-LATEST_REQUESTS:]
     if informed == reached:
+        latest_writes = _writes(view)[-LATEST_REQUESTS:]
         return WATCH_WRITE if any(_is_under_way(write, view) for write in latest_writes) else ""
-    if is_quorum(informed, leader, view):
-        is_contested = any(write.server and not write.is_answered for write in latest_writes)
-        return WATCH_CONTEST if is_contested and not _has_cut_link(view) else WATCH_CATCH_UP
+    if _ends_with_own_no_op(leader) and not is_quorum(informed, leader, view):
+        if old := next((each for each in _leaders(view) if each.term < leader.term), None):
+            return f"S{old.id} still leads an older term: it has not heard of this election."
+        return ABOUT_TERMS
+    if leader.commit_index == last_index:
+        return WATCH_CONTEST if _has_doomed_write(reached, leader, view) else WATCH_CATCH_UP
     last_entry = leader.log.known_entry(last_index)
-    if last_entry and writes_in(last_entry):
-        return WATCH_WRITE
-    if old := next((each for each in _leaders(view) if each.term < leader.term), None):
-        return f"S{old.id} still leads an older term: it has not heard of this election."
-    return ABOUT_TERMS
+    return WATCH_WRITE if last_entry and writes_in(last_entry) else WATCH_CATCH_UP
+
+
+def _ends_with_own_no_op(leader: ServerView) -> bool:
+    entry = leader.log.known_entry(leader.log.last_index)
+    return entry is not None and (entry.kind, entry.term) == (EntryKind.NOOP, leader.term)
+
+
+def _has_doomed_write(servers: set[ServerId], leader: ServerView, view: ClusterView) -> bool:
+    """Return whether one of these servers stores a recent write that their leader lacks."""
+    lacking = (write for write in _writes(view)[-LATEST_REQUESTS:] if not _stores(leader, write))
+    return any(_stores(view.servers[server], write) for write in lacking for server in servers)
 
 
 def _is_under_way(write: OperationView, view: ClusterView) -> bool:
@@ -263,7 +294,8 @@ def _is_lost(write: OperationView, leader: ServerView) -> bool:
     """Return whether a write went to a chosen leader, and the present one lacks it."""
     if not write.server:
         return False
-    return write.overwritten or (write.outcome is Outcome.UNKNOWN and not _stores(leader, write))
+    is_lacking = leader.log.known_from == 1 and not _stores(leader, write)
+    return write.overwritten or (write.outcome is Outcome.UNKNOWN and is_lacking)
 
 
 def _has_leader_crashed(moment: Moment) -> bool:
@@ -275,8 +307,8 @@ def _has_leader_crashed(moment: Moment) -> bool:
 
 
 def _leaders(view: ClusterView) -> list[ServerView]:
-    running = (server for server in view.servers.values() if server.process.is_running)
-    return [server for server in running if server.role is Role.LEADER]
+    """Return the servers that believe that they lead. As in the header, a paused one counts."""
+    return [server for server in view.servers.values() if server.role is Role.LEADER]
 
 
 def _crashed(view: ClusterView) -> list[ServerView]:

@@ -8,7 +8,7 @@ import pytest
 
 from raftviz.explain.reading import FULL_READING
 from raftviz.model.events import Outcome
-from raftviz.viewer.invitation import ABOUT_TERMS, offer_of
+from raftviz.viewer.invitation import ABOUT_TERMS, ABOUT_VOTES, WATCH_CATCH_UP, offer_of
 from tests.journeys.audience import FRAME, audience_of
 from tests.journeys.guided_story import (
     ACTION,
@@ -110,7 +110,7 @@ def test_the_line_offers_nothing_during_an_election_and_follows_an_undo():
         follow(audience, until="Kill")
         audience.press("k")
         while audience.state.view.leader is None:
-            assert re.search("timer|timed out|one vote each", line_of(audience))
+            assert re.search("timer|compete|one vote each", line_of(audience))
             assert not ACTION.search(line_of(audience))
             audience.look_after(0.5)
         audience.press("Ctrl-U")
@@ -156,7 +156,7 @@ def test_the_first_election_has_an_introduction_a_cause_and_one_count():
     opening = "Five servers share one log, in slow motion."
     with audience_of(SMALL, seed=3, is_first_start=True) as audience:
         audience.wait_for(f"{opening} Bars are election timers.", "There is no leader")
-        audience.wait_for(f"{opening} S4's timer ran out", "S4 starts an election")
+        audience.wait_for(ABOUT_VOTES, "S4 starts an election")
         audience.wait_for("grant S4 their votes", "1 vote", r"\+4 (on the way|coming)", "for S4")
         assert "A term is a round of voting: one vote each. S4 needs 3 of 5 votes." in line_of(
             audience
@@ -168,6 +168,9 @@ def test_the_first_election_has_an_introduction_a_cause_and_one_count():
             seconds = sum(each.seconds for each in audience.pictures if each.shows(step))
             assert seconds == pytest.approx(FULL_READING, abs=2 * FRAME)
         audience.wait_for("S4 logged an empty entry. t1 means term 1. +w +Write a value")
+        audience.press("w", "Enter")
+        audience.wait_for("S4 commits index 2")
+        assert WATCH_CATCH_UP in line_of(audience)
 
 
 @pytest.mark.thorough
@@ -175,7 +178,7 @@ def test_the_line_says_why_two_candidates_are_rivals():
     with newcomer(rate=0.0) as audience:
         audience.wait_until(lambda: audience.state.view.servers)
         audience.press(":timeout 1 2", ":rate auto")
-        audience.wait_for("S1 and S2 timed out, but a server votes once per term.")
+        audience.wait_for("S1 and S2 compete, but a server votes once per term.")
 
 
 @pytest.mark.thorough
