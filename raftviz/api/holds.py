@@ -19,6 +19,7 @@ _GOAL = "#!goal"
 _REACHED = "#!reached"
 _ABANDONED = "#!abandoned"
 _GUIDANCE = "#!guidance"
+_DRAWN = "#!drawn"
 
 
 @value
@@ -88,7 +89,15 @@ class GuidanceChanged:
         return f"{_GUIDANCE} {self.guidance.value}"
 
 
-Hold = NextStop | Hurry | RestAtGoal | GoalReached | GoalAbandoned | GuidanceChanged
+@value
+class FrameDrawn:
+    """Let time start in a lab that ``awaits_frame``. It causes no event."""
+
+    def __str__(self) -> str:
+        return _DRAWN
+
+
+Hold = NextStop | Hurry | RestAtGoal | GoalReached | GoalAbandoned | GuidanceChanged | FrameDrawn
 
 
 def parse_hold(text: str) -> Hold | None:
@@ -96,7 +105,7 @@ def parse_hold(text: str) -> Hold | None:
     name, _, encoded = text.partition("\n")
     if name == _GOAL:
         return _parse_goal(encoded)
-    requests: list[Hold] = [NextStop(), Hurry(), GoalReached(), GoalAbandoned()]
+    requests: list[Hold] = [NextStop(), Hurry(), GoalReached(), GoalAbandoned(), FrameDrawn()]
     requests += map(GuidanceChanged, Guidance)
     return next((request for request in requests if str(request) == text), None)
 

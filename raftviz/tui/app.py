@@ -18,12 +18,14 @@ from raft.system.loop import run_loop
 from raft.system.signals import EXIT_SIGNALS, end_within, ended_by
 from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab, Past, RecordsToFile
+from raftviz.api.opening import with_opening
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.environment import start_notice
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.output.drivers import terminal_driver
 from raftviz.viewer.preferences.document import NO_PREFERENCES, Preferences
+from raftviz.viewer.preferences.file import SettingsFile
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
@@ -53,15 +55,20 @@ def run(
     ``overrides`` replaces saved settings for this session. Every process that was started has
     exited on return, however the explorer ended.
     """
+    opening = options
+    if lesson is None:
+        saved, _ = SettingsFile().load()
+        opening = with_opening(options, is_invited=first is None and saved.invitation is not False)
     return run_loop(
         _explore(
-            start(options),
+            start(opening),
             overrides,
             start_again=partial(start_again, replace(options, record=None)),
             lesson=lesson,
             first=first,
             simulation=options.simulation,
             in_class=in_class,
+            starts_time=opening.awaits_frame,
         )
     )
 
@@ -86,6 +93,7 @@ async def _explore(
     simulation: int = SIMULATION_VERSION,
     in_class: bool = False,
     invite: bool | None = None,
+    starts_time: bool = False,
 ) -> int:
     """Run an ``Explorer`` with these options on the terminal, and return its exit status."""
     for name in ("COLUMNS", "LINES"):
@@ -98,7 +106,6 @@ async def _explore(
     from raftviz.tui.explorer import Explorer
     from raftviz.tui.output.ascii import use_ascii
     from raftviz.tui.output.frame_rate import FrameRate
-    from raftviz.viewer.preferences.file import SettingsFile
 
     driver = terminal_driver()
     gc.freeze()  # later collections skip what has been imported
@@ -119,6 +126,7 @@ async def _explore(
         first=first,
         simulation=simulation,
     )
+    explorer.starts_time = starts_time
     explorer.state.display.in_terminal = True
     if terminal.is_classic_console():
         explorer.appearance.default_to_ascii()

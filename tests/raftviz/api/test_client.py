@@ -213,7 +213,7 @@ def test_different_options_give_different_first_events():
     told["maelstrom"] = started_event(replace(plain, programs=for_all, maelstrom=True))
     assert len({started_event(plain), *told.values()}) == len(told) + 1
     untold = {field.name for field in fields(LabOptions)} - told.keys()
-    harmless = {"directory", "record", "overwrite", "simulation", "program_flags"}
+    harmless = {"directory", "record", "overwrite", "simulation", "program_flags", "awaits_frame"}
     assert untold == harmless, "none changes what happens"
 
 

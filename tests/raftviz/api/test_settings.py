@@ -40,6 +40,7 @@ def test_the_table_has_every_option_without_an_effect():
     effects = {"directory", "record", "programs", "machine", "real_time", "maelstrom", "auto_rate"}
     effects.add("program_flags")  # it only repeats how the programs were named
     effects.add("overwrite")
+    effects.add("awaits_frame")
     names = {setting.name for setting in SETTINGS}
     assert names == {field.name for field in fields(LabOptions)} - effects == set(UNUSUAL)
     assert set(IN_BEGIN) == {field.name for field in fields(Begin)}

@@ -8,6 +8,7 @@ import pytest
 
 from raftviz.export import scenario
 from raftviz.lesson import load
+from raftviz.tui.explorer import Explorer
 from raftviz.web.free_play import TIME_INTERVAL
 from tests.raftviz.web.test_program import record
 from tests.raftviz.web.test_reload import Tab
@@ -239,3 +240,20 @@ def test_a_broken_link_is_tried_again_until_the_reader_has_given_a_command(tab):
     assert "place" not in tab.shown
     tab.run("kill 1")
     assert "kill%201" in tab.shown["place"]["run"]
+
+
+def test_time_starts_with_the_first_frame_of_a_new_cluster(tab, monkeypatch):
+    times = []
+    report_frame = Explorer._report_frame
+
+    def report_late(explorer, lab):
+        def report():
+            times.append(explorer.state.virtual)
+            report_frame(explorer, lab)
+
+        explorer.set_timer(1.0, report)
+
+    monkeypatch.setattr(Explorer, "_report_frame", report_late)
+    tab.open(f"{LINK}&rate=1")
+    tab._recorder.wait_until(lambda: tab.page.explorer.state.view.leader)
+    assert times == [0.0]
