@@ -71,7 +71,7 @@ def test_the_line_leads_to_one_write_that_survives_and_one_that_is_overwritten(c
         story = GuidedStory(audience).follow()
         assert story.verbs == STORY
         faults = {check: found for check, found in story.faults.items() if found}
-        assert faults.keys() <= {"moves at the heal"}, f"{faults}\n{audience.transcript}"
+        assert not faults, f"{faults}\n{audience.transcript}"
         check_end(audience)
 
 

@@ -175,12 +175,14 @@ class _ExplorerLayout:
             return area  # the walkthrough's text replaces the caption
         if ScreenPart.CAPTIONS in situation.hidden:
             return area
-        if area.width < SIDE_BY_SIDE_WIDTH or situation.has_long_caption:
+        # The outcome of a heal needs the second row, and must not move the picture.
+        expects_outcome = situation.is_partitioned and not situation.has_lesson
+        if area.width < SIDE_BY_SIDE_WIDTH or situation.has_long_caption or expects_outcome:
             has_two_rows = area.height >= NARROW_CAPTION_ROWS
         elif area.width < WIDE_SCREEN:
             has_two_rows = area.height >= CAPTION_ROWS
-        else:  # the outcome of a heal needs the second row, and must not move the logs
-            has_two_rows = situation.is_partitioned and area.height >= CAPTION_ROWS
+        else:
+            has_two_rows = False
         return self._cutter.bottom("caption", area, 2 if has_two_rows else 1)
 
     def _strips(self, area: Region) -> Region:
