@@ -111,10 +111,7 @@ def message_line(message: Message) -> str:
 
 
 def vote_refusal(outcome: VoteOutcome, voter: ServerId) -> str:
-    """Return why ``voter`` denied its vote, such as ``it voted for S2``; empty if it granted it.
-
-    Use ``short_vote_refusal`` where space is tight.
-    """
+    """Return why ``voter`` denied its vote, such as ``it voted for S2``; empty if granted."""
     match outcome:
         case Granted():
             return ""
@@ -130,21 +127,6 @@ def vote_refusal(outcome: VoteOutcome, voter: ServerId) -> str:
             return (
                 "it is the leader" if leader == voter else f"it still hears from leader S{leader}"
             )
-
-
-def short_vote_refusal(outcome: VoteOutcome) -> str:
-    """Return why a vote was denied, in two or three words; empty if it was granted."""
-    match outcome:
-        case Granted():
-            return ""
-        case AlreadyVoted(candidate):
-            return f"voted S{candidate}"
-        case LogBehind():
-            return "newer log"
-        case StaleTerm():
-            return "newer term"
-        case LeaderAlive():
-            return "has a leader"
 
 
 def _content(message: Message) -> str:

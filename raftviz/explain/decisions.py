@@ -131,7 +131,7 @@ _RULES = {
         _VOTES,
     ),
     "pre_vote": _Rule(
-        "A server refuses a pre-vote if it hears from a leader or has already reached that "
+        "A server denies a pre-vote if it hears from a leader or has already reached that "
         "term (thesis §9.6).",
         _VOTES,
     ),

@@ -16,7 +16,7 @@ from typing import NamedTuple, assert_never
 from raft.core import messages as msg
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raft.core.words import entries_text, short_vote_refusal
+from raft.core.words import entries_text
 from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.model.events import (
@@ -35,6 +35,7 @@ from raftviz.model.journal import Flight
 from raftviz.model.key_value import command_text, is_from_client, is_placeholder
 from raftviz.model.maelstrom import body_of
 from raftviz.model.reach import is_open
+from raftviz.model.text.denials import short_denial
 from raftviz.model.text.messages import MessageKind, entries_in, kind_of
 from raftviz.model.text.snapshots import replaced_indexes
 from raftviz.model.view import ClusterView, RequestFlight
@@ -117,13 +118,13 @@ _LOOKS = {
     MessageKind.REQUEST_VOTE: (LookKind.REQUEST, ("RequestVote", "ReqVote", "RV")),
     MessageKind.REQUEST_PRE_VOTE: (LookKind.REQUEST, ("PreVote", "PV")),
     MessageKind.VOTE_GRANTED: (LookKind.REPLY, ("✓ vote", "✓")),
-    MessageKind.VOTE_REFUSED: (LookKind.REFUSAL, ("× no vote", "× no", "×")),
+    MessageKind.VOTE_REFUSED: (LookKind.REFUSAL, ("× denied", "×denied", "×")),
     MessageKind.PRE_VOTE_GRANTED: (LookKind.REPLY, ("✓ pre-vote", "✓")),
-    MessageKind.PRE_VOTE_REFUSED: (LookKind.REFUSAL, ("× no pre-vote", "× no", "×")),
+    MessageKind.PRE_VOTE_REFUSED: (LookKind.REFUSAL, ("× pre-vote denied", "× denied", "×")),
     MessageKind.HEARTBEAT: (LookKind.HEARTBEAT, ("heartbeat", "beat", "●")),
     MessageKind.APPEND: (LookKind.REQUEST, ("AppendEntries", "Append", "AE")),
     MessageKind.APPEND_OK: (LookKind.ROUTINE_REPLY, _OK),
-    MessageKind.APPEND_REFUSED: (LookKind.REFUSAL, ("× rejected", "× no", "×")),
+    MessageKind.APPEND_REFUSED: (LookKind.REFUSAL, ("× rejected", "×rejected", "×")),
     MessageKind.SNAPSHOT: (LookKind.REQUEST, ("InstallSnapshot", "Snapshot", "IS")),
 }
 """The category and the brief labels of the kinds of message that any implementation sends."""
@@ -151,8 +152,8 @@ def look_of(message: PeerMessage, view: ClusterView) -> Look:
             return _usual(message)
         case msg.RequestVoteReply() | msg.RequestPreVoteReply():
             look = _usual(message)
-            refusal = short_vote_refusal(message.outcome)
-            return replace(look, detailed=(f"{look.name}: {refusal}",)) if refusal else look
+            reason = short_denial(message.outcome, message.src)
+            return replace(look, detailed=(f"× denied: {reason}",)) if reason else look
         case msg.AppendEntries():
             return replace(_entries(message), of_write=_write_labels(message.entries))
         case msg.AppendEntriesReply():

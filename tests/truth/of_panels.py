@@ -4,13 +4,15 @@ import re
 from collections import defaultdict
 from dataclasses import fields
 
-from raft.core.messages import Granted, RequestVoteReply
+from raft.core.messages import EntryKind, Granted, RequestVoteReply
+from raftviz.model.key_value import command_text
 from raftviz.model.link_rules import CLIENT, LinkRules
 from tests.truth.claims import claim, numbers_in
 from tests.truth.probes import is_blocked
 from tests.truth.reality import EPSILON, VOTING, is_majority, messages
 
 SETTINGS = [setting.name for setting in fields(LinkRules)]
+WRITES = EntryKind.COMMAND, EntryKind.BATCH
 
 # --- The header --------------------------------------------------------------------------------
 
@@ -133,6 +135,25 @@ def throughput(real, count):
 @claim(r"(?P<text>load \d+(?:/s| clients)).*")
 def requested_load(real, text):
     return any(command.startswith(text) for command in real.commands)
+
+
+# --- The cards ---------------------------------------------------------------------------------
+
+
+@claim("{server}'s card counts {share} acks under {text} (?P<status>pending|committed)")
+def counted_acks(real, server, share, text, status):
+    """The write is the leader's newest. Once it is committed, the deciding count remains."""
+    log = server.memory
+    indexes = range(log.last_index, log.compacted, -1)
+    index = next((index for index in indexes if log.entry(index).kind in WRITES), log.compacted)
+    entry = log.entry(index)  # a snapshot may have replaced it already
+    if entry and (entry.term != server.term or not command_text(entry).startswith(text[:-1])):
+        return False
+    commit_index = server.core.commit_index
+    if index > commit_index:
+        return status == "pending" and server.share(server.known_holders(index)) == share
+    deciding = real.counts.commits[server.id, commit_index].count
+    return status == "committed" and deciding.share == share and is_majority(share)
 
 
 # --- The logs ----------------------------------------------------------------------------------

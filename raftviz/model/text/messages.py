@@ -11,10 +11,14 @@ from raft.core.messages import (
     AppendEntries,
     AppendEntriesReply,
     Granted,
+    LogBehind,
     Message,
+    RequestPreVote,
     RequestPreVoteReply,
+    RequestVote,
     RequestVoteReply,
     ServerId,
+    VoteOutcome,
 )
 from raft.core.words import entries_text, message_line
 from raft.printable import printable
@@ -150,9 +154,26 @@ def message_sentence(
 def _content_text(message: Message) -> str:
     """Describe a message without its route. An entry is named as in the logs panel."""
     content = message_line(message).removeprefix(f"S{message.src} → S{message.dst}")
-    if not isinstance(message, AppendEntries):
-        return content
-    index, term = message.prev_log_index, message.prev_log_term
+    match message:
+        case AppendEntries(prev_log_index=index, prev_log_term=term):
+            return with_position(content, index, term)
+        case RequestVote() | RequestPreVote():
+            return with_position(content, message.last_log_index, message.last_log_term)
+        case RequestVoteReply() | RequestPreVoteReply():
+            return with_log_end(content, message.outcome)
+        case _:
+            return content
+
+
+def with_log_end(text: str, outcome: VoteOutcome) -> str:
+    """Rewrite the voter's last entry, if the library's text of a denial names it."""
+    if isinstance(outcome, LogBehind):
+        return with_position(text, outcome.last_log_index, outcome.last_log_term)
+    return text
+
+
+def with_position(content: str, index: int, term: int) -> str:
+    """Rewrite the library's ``4/3`` as ``4 (t3)``."""
     return content.replace(f"{index}/{term}", position_text(index, term), 1)
 
 

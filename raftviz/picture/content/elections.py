@@ -9,7 +9,6 @@ from raftviz.model.quorum import voters_of, votes_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Tally
 from raftviz.model.view import ClusterView
-from raftviz.picture.content.acks import with_acks
 from raftviz.picture.content.faces import CardStatus, Face, Note, vote_note, winning_votes
 from raftviz.viewer.screen import ScreenState
 
@@ -18,8 +17,6 @@ def with_election_notes(face: Face, state: ScreenState) -> Face:
     """Add a new leader's count of votes and, in free play, the votes that no count includes."""
     view = state.view
     server = view.servers[face.id]
-    if not state.lesson.is_guided:
-        face = with_acks(face, view)
     if face.status is CardStatus.LEADER and (votes := _recent_win(server, state)):
         count = f"{votes.brief} votes", f"{len(votes.counted)} votes"
         return replace(face, activities=(*face.activities, count), won_with=count)

@@ -409,7 +409,7 @@ def refusal_notes(candidate: ServerView) -> Iterator[Note]:
     """Yield a note on how many votes a candidate was denied, if any."""
     outcomes = candidate.election.votes.values()
     if denied := sum(not isinstance(outcome, Granted) for outcome in outcomes):
-        yield f"{denied} denied", f"{denied} no"
+        yield f"{denied} denied", f"{denied}×"
 
 
 def _has_missed_removal(server: ServerView, view: ClusterView) -> bool:

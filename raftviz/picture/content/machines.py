@@ -15,6 +15,7 @@ from raftviz.style.widths import width_of
 from raftviz.viewer.screen import ScreenState
 
 _MAX_OWNERS_WIDTH = len("S1,3,5,7,9")
+EMPTY = "empty"
 RECENT_ENTRIES = 8
 """The most applied entries that are searched for the keys that were written last."""
 
@@ -100,7 +101,7 @@ def word_for_state(server: ServerView) -> str:
         return "unknown"
     if server.machine.not_compared:
         return "not compared"
-    return "" if server.machine.kv else "empty"
+    return "" if server.machine.kv else EMPTY
 
 
 def latest_write(server: ServerView, state: ScreenState) -> str:

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from raft.core.events import Role, VoteCast
 from raft.core.messages import AlreadyVoted, Granted, LogBehind, ServerId, StaleTerm, VoteOutcome
-from raft.core.words import short_vote_refusal
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Half
+from raftviz.model.text.denials import short_denial
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.emphasis import Emphasis
 from raftviz.picture.content.faces import Face, winning_votes
@@ -100,12 +100,12 @@ def _vote_note(voter: ServerId, vote: VoteCast, focus: Focus) -> DiagramNote:
         won = winner and winning_votes(winner, focus.view)
         late = " (late)" if won and voter in won.voters and voter not in won.counted else ""
         return verdict_note(f"voted for {candidate}{late}", is_success=True)
-    reason = focus.state.lesson.example.relabel(_reason_for(vote.outcome))
+    reason = focus.state.lesson.example.relabel(_reason_for(vote.outcome, voter))
     denial = f"denied {candidate}"
     return verdict_note(f"{denial}: {reason}", is_success=False, short=denial)
 
 
-def _reason_for(denial: VoteOutcome) -> str:
+def _reason_for(denial: VoteOutcome, voter: ServerId) -> str:
     """Return a reason that is clearly about the voter, although it follows the candidate's name."""
     match denial:
         case AlreadyVoted(rival):
@@ -115,4 +115,4 @@ def _reason_for(denial: VoteOutcome) -> str:
         case StaleTerm():
             return "own term is higher"
         case _:
-            return short_vote_refusal(denial)
+            return short_denial(denial, voter)

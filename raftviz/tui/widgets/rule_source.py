@@ -14,6 +14,8 @@ from raft.core.events import RuleValue
 from raft.core.rules import Rules
 from raft.core.value import value
 
+_COMPARED_PAIR = re.compile(r"\(\w+, \w+\) [<>]")
+
 
 @value
 class RuleText:
@@ -27,11 +29,13 @@ class RuleText:
     def inputs_text(self, values: Sequence[RuleValue]) -> str:
         """Return the rule's expression with the input values in place of their names: ``3 > 2``.
 
-        List the values instead if the source has several lines, or a value contains a space.
+        List the values instead if the source has several lines, or a value contains a space. So
+        too if it compares pairs: in ``(1, 2)``, nothing says which is the term and which the index.
         Return an empty string if the expression names none of them.
         """
         known = {variable.name: variable.value for variable in values}
-        if len(self.lines) != 1 or not known or any(" " in text for text in known.values()):
+        is_simple = len(self.lines) == 1 and not _COMPARED_PAIR.search(self.lines[0])
+        if not is_simple or not known or any(" " in text for text in known.values()):
             return listed_values(values)
         longest_first = sorted(known, key=len, reverse=True)
         names = "|".join(map(re.escape, longest_first))

@@ -299,12 +299,12 @@ MESSAGES: list[tuple[Message, str, str]] = [
     (
         answer(LeaderAlive(S2)),
         "RequestPreVoteReply  term 3, it would not vote in term 4: it still hears from leader S2",
-        "× no pre-vote: has a leader",
+        "× denied: has a leader",
     ),
     (
         answer(LeaderAlive(S1)),
         "RequestPreVoteReply  term 3, it would not vote in term 4: it is the leader",
-        "× no pre-vote: has a leader",
+        "× denied: has a leader",
     ),
     (TimeoutNow(S2, S3, T3), "TimeoutNow  term 3, start an election now", "TimeoutNow"),
     (
@@ -407,7 +407,7 @@ ROUTINE: list[tuple[Emitted, str]] = [
     ((3, PreVoteReceived(T4, S1, Granted())), "S3 would get the vote of S1"),
     (
         (3, PreVoteReceived(T4, S1, LogBehind(Index(6), T3))),
-        "S3 would not get the vote of S1: its own log is more up-to-date (ends at 6/3)",
+        "S3 would not get the vote of S1: its own log is more up-to-date (ends at 6 (t3))",
     ),
     (
         (2, SnapshotSent(S1, Index(90), 64, 200)),

@@ -81,7 +81,7 @@ def texts(state, **options):
     ("sent", "label", "kind"),
     [
         (message("request_vote", term=2), "RequestVote", LookKind.REQUEST),
-        (message("request_vote_res", vote_granted=False), "× no vote", LookKind.REFUSAL),
+        (message("request_vote_res", vote_granted=False), "× denied", LookKind.REFUSAL),
         (message("request_vote_res", yes=1), "request_vote_res", LookKind.REPLY),
         (message("append_entries", entries=[]), "heartbeat", LookKind.HEARTBEAT),
         (message("append_entries", entries=[1, 2]), "AppendEntries, 2 entries", LookKind.REQUEST),

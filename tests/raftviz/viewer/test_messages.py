@@ -55,9 +55,9 @@ def refused(src: int, dst: int) -> AppendEntriesReply:
 LABELS = [
     (ask(3, 2, 4), "RequestVote"),
     (vote(2, 3, 4, Granted()), "✓ vote"),
-    (vote(2, 3, 4, AlreadyVoted(ServerId(1))), "× no vote: voted S1"),
-    (vote(2, 3, 4, LogBehind(Index(9), Term(3))), "× no vote: newer log"),
-    (vote(2, 3, 4, StaleTerm()), "× no vote: newer term"),
+    (vote(2, 3, 4, AlreadyVoted(ServerId(1))), "× denied: voted S1"),
+    (vote(2, 3, 4, LogBehind(Index(9), Term(3))), "× denied: S2's log newer"),
+    (vote(2, 3, 4, StaleTerm()), "× denied: S2's term higher"),
     (beat(2, 3, 3), "heartbeat"),
     (append(2, 3, 3, 6, LOG[6:7]), "AppendEntries 7 colour=blue"),
     (append(2, 3, 3, 6, LOG[6:8]), "AppendEntries 7–8"),

@@ -239,7 +239,7 @@ async def test_the_feed_is_in_order_and_merges_a_round_of_messages() -> None:
         await show(pilot)
         state = pilot.app.state  # type: ignore[attr-defined]
         lines = [line.text for line in state.shown.history.everything][-4:]
-        words = "RequestVote  term 4, its log ends at 6/3"
+        words = "RequestVote  term 4, its log ends at 6 (t3)"
         assert lines == [
             "S1 starts an election in term 4: the user requested it",
             f"S1 → S3 S4 S5  {words}",

@@ -10,6 +10,7 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.text.prefixes import common_prefix
 from raftviz.picture.cells.logs.rows import Group
 from raftviz.picture.content.machines import (
+    EMPTY,
     RECENT_ENTRIES,
     just_written,
     owners_of,
@@ -17,7 +18,7 @@ from raftviz.picture.content.machines import (
     written_keys,
 )
 from raftviz.style.graphemes import grapheme_starts
-from raftviz.style.widths import Piece, clip, width_of
+from raftviz.style.widths import Piece, clip, first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 
 _SHORT_PAIR = 20
@@ -40,11 +41,19 @@ def state_pieces(
     room -= width_of(owners)
     server = group[0]
     if word := word_for_state(server):
-        return [(word + owners, palette.dim)] if len(word) <= room else []
+        if _awaits_first_write(group, groups[0][0]):  # "empty" would seem to deny that it stores it
+            word = first_that_fits(("not applied", "behind"), room)
+        return [(word + owners, palette.dim)] if 0 < len(word) <= room else []
     if room < len("x=1…"):
         return []
     keys = _keys_in_order(server, [other[0] for other in groups], room)
     return [*_pair_pieces(state, group, groups, keys, room), (owners, palette.dim)]
+
+
+def _awaits_first_write(group: Group, foremost: ServerView) -> bool:
+    """Return whether a group's state is empty, and it has applied less than another server."""
+    applied = max(server.machine.last_applied for server in group)
+    return word_for_state(group[0]) == EMPTY and applied < foremost.machine.last_applied
 
 
 def _pair_pieces(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from raft.core.events import Role
 from raft.core.messages import Granted, ServerId
-from raft.core.words import short_vote_refusal
 from raftviz.explain.ballots import BallotStage, BallotState, ballots_of, candidates_of
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.denials import short_denial
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.emphasis import Emphasis
 from raftviz.picture.content.marks.text import MarkText
@@ -64,11 +64,11 @@ def _mark(ballot: BallotState, candidate: ServerView, state: ScreenState) -> Mar
         name = state.lesson.example.name(candidate.id)
         return MarkText((f"{vote} for {name}?", f"{vote}?", "?"))
     if not isinstance(ballot.outcome, Granted):
-        reason = short_vote_refusal(ballot.outcome)
+        reason = short_denial(ballot.outcome, ballot.voter)
         if ballot.stage is BallotStage.REPLY_IN_FLIGHT:
             wordings = f"× denial in flight: {reason}", "× denial in flight", "× sent", "×…"
             return MarkText(wordings, Emphasis.BAD)
-        return MarkText((f"× {vote} denied: {reason}", "× denied", "×"), Emphasis.BAD)
+        return MarkText((f"× denied: {reason}", "× denied", "×"), Emphasis.BAD)
     if ballot.stage is BallotStage.REPLY_IN_FLIGHT:
         return MarkText((f"✓ {vote} in flight", "✓ sent", "✓…"), Emphasis.GOOD)
     if ballot.voter in candidate.election.late_votes:

@@ -202,7 +202,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
     ),
     (
         (4, VoteCast(T4, S3, LogBehind(Index(5), T3))),
-        "S4 denies its vote to S3 in term 4: its own log is more up-to-date (ends at 5/3)",
+        "S4 denies its vote to S3 in term 4: its own log is more up-to-date (ends at 5 (t3))",
     ),
     (
         (1, VoteCast(T4, S3, StaleTerm())),

@@ -125,7 +125,7 @@ FIGURE_8 = {
         before={f"S1 ×.*{committed(GOAT)}": 1, row("[123]", f"{ANT}.*{GOAT}"): 3, row(5, BEAR): 1},
         after={
             "S5 ◇ term 5": 1,
-            row("[23]", "denied: newer log"): 2,
+            row("[23]", "denied: S[23]'s log newer"): 2,
             row(4, "✓ vote"): 1,
             row("[23]", f"{pending(ANT)} *{pending(GOAT)}"): 2,
         },

@@ -183,7 +183,7 @@ def test_each_candidate_has_a_row_of_requests_and_a_row_of_replies(candidates, h
     ]
     assert requests == [({candidate}, others) for candidate in candidates]
     replies = [
-        (servers_at("◄►", row, names), row.count("✓ vote"), row.count("× no vote"))
+        (servers_at("◄►", row, names), row.count("✓ vote"), row.count("× denied"))
         for row in rows
         if "vote" in row
     ]

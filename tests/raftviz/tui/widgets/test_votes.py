@@ -26,7 +26,7 @@ def test_only_an_election_needs_rows():
 
 def test_each_voter_has_a_row_and_a_vote_of_an_older_term_is_no_reply():
     assert drawn(VotesPanel, state_of(replication(), *ELECTION), 24, 6) == [
-        "Votes for S3 ── 3 needed",
+        "Votes for S3 majority: 3",
         "S1 ○ granted, in flight",
         "S2 × crashed",
         "S3 ● own vote",

@@ -44,7 +44,9 @@ async def test_a_refused_vote_and_one_by_a_broken_rule(size: tuple[int, int]) ->
         assert "S1 votes for S3 in term 3" in shown
         assert "(§5.4.1)" in shown
         wrong, right = shown.index("× broken on purpose: log-not-compared"), shown.index("✓ is_log")
-        assert wrong < shown.index("►  True") < right < shown.index("(1, 7) >= (2, 4)  ►  False")
+        assert wrong < shown.index("►  True") < right < shown.index("►  False")
+        assert "last_term = 1, last_index = 7" in shown
+        assert "(2, 4)" not in shown
         await pilot.press("up")
         assert "S2 denies its vote to S3 in term 3" in text_of(pilot)
         assert "return (last_term, last_index) >=" in text_of(pilot)

@@ -30,7 +30,7 @@ from raftviz.picture.content.marks.votes import vote_marks
 from raftviz.style.widths import first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 
-_ROOM_FOR_VOTES = len("× vote denied: newer log")
+_ROOM_FOR_VOTES = len("× denied: S2's log newer")
 """The least width after the boxes for the marks without an index, so that they all line up."""
 
 

@@ -81,6 +81,15 @@ def test_state_machine_is_drawn_in_a_panel_without_room_for_it():
         assert all(len(line) <= width for line in lines_of(state, width, 20))
 
 
+def test_a_server_that_has_yet_to_apply_the_first_write_is_not_called_empty():
+    state = state_of([[noop(1), put(1, "x", "1")]] * 5, commits=[2, 1, 1, 1, 1], leader=1)
+    machine = state.view.servers[1].machine
+    machine.state.apply(2, put(1, "x", "1"))
+    machine.last_applied = 2
+    lines = [line.strip() for line in lines_of(state, 29, 20) if " on " in line]
+    assert lines == ["state x=1 on S1", "not applied on S2–5"]
+
+
 def test_each_different_state_is_said_once():
     state = state_of([[noop(1)]] * 5, commits=[1] * 5, leader=1)
 
@@ -242,12 +251,12 @@ async def test_overwrite_stays_only_if_it_names_a_value():
     state = await scene("logs-overwrite")
     deleted_at = state.now
     later = deleted_at + state.view.settings.heartbeat_interval
-    assert "x=2 overwr" in below(state, 1, 3)
+    assert "uncommitted x=2 o" in below(state, 1, 3)
     state.view.flights.clear()
     state.now = later
-    assert "x=2 overwr" in below(state, 1, 3)
+    assert "uncommitted x=2 o" in below(state, 1, 3)
     state.shown.overwrites.deleted.clear()
-    assert "overwr" not in below(state, 1, 3)
+    assert not re.search("overwr|uncommitted", below(state, 1, 3))
     state.now = deleted_at
     assert "overwritte" in below(state, 1, 3)
 

@@ -241,7 +241,7 @@ def test_a_broadcast_has_details_on_all_of_its_wires_or_on_none():
 def test_a_refusal_in_a_crowd_keeps_a_word():
     links = [*permutations((2, 3, 4), 2)] * 2
     frame = frame_of(*sent(*(vote(*link, 2, AlreadyVoted(1)) for link in links)), size=(50, 24))
-    assert all("× no" in chip.place.text for chip in traffic_of(frame).chips if chip.place)
+    assert all("denied" in chip.place.text for chip in traffic_of(frame).chips if chip.place)
 
 
 @pytest.mark.parametrize("deaf", [1, 5])
@@ -333,10 +333,10 @@ def test_details_need_room():
     events = sent(append(1, 4, 3, 5, LOG[5:8]), vote(2, 5, 3, AlreadyVoted(3)))
     wide, narrow = (text_of(frame_of(*events, size=size)) for size in ((106, 21), (54, 13)))
     assert " AppendEntries 6–8 " in wide
-    assert " × no vote: voted S3 " in wide
+    assert " × denied: voted S3 " in wide
     assert "AppendEntries " in narrow
     assert "6–8" not in narrow
-    assert " × no vote " in narrow
+    assert " × denied " in narrow
 
 
 def test_a_crowd_on_one_wire_shares_a_chip():
