@@ -97,15 +97,17 @@ class FrameDrawn:
         return _DRAWN
 
 
-Hold = NextStop | Hurry | RestAtGoal | GoalReached | GoalAbandoned | GuidanceChanged | FrameDrawn
+Hold = NextStop | Hurry | RestAtGoal | GoalReached | GoalAbandoned | FrameDrawn
+Request = Hold | GuidanceChanged
+"""A hold concerns one cluster. The guidance outlasts it."""
 
 
-def parse_hold(text: str) -> Hold | None:
+def parse_hold(text: str) -> Request | None:
     """Return the request that a command's text is; None if it is no valid one."""
     name, _, encoded = text.partition("\n")
     if name == _GOAL:
         return _parse_goal(encoded)
-    requests: list[Hold] = [NextStop(), Hurry(), GoalReached(), GoalAbandoned(), FrameDrawn()]
+    requests: list[Request] = [NextStop(), Hurry(), GoalReached(), GoalAbandoned(), FrameDrawn()]
     requests += map(GuidanceChanged, Guidance)
     return next((request for request in requests if str(request) == text), None)
 

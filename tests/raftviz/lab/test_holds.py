@@ -6,7 +6,7 @@ import math
 import pytest
 
 from raft.core.events import Role
-from raftviz.api.holds import GoalReached, NextStop, RestAtGoal, parse_hold
+from raftviz.api.holds import GoalReached, GuidanceChanged, NextStop, RestAtGoal, parse_hold
 from raftviz.api.options import LabOptions
 from raftviz.explain.stops import MAX_SECONDS_TO_STOP, StopFinder
 from raftviz.export.scenario import scenario
@@ -14,6 +14,7 @@ from raftviz.lab import holds
 from raftviz.lab.cluster.operations import Operations
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
+from raftviz.model.pace import Guidance
 from raftviz.model.trace import change_of
 from raftviz.viewer.chapter import FetchedChapter
 from tests.support.cases import slow, thorough
@@ -245,6 +246,13 @@ async def test_a_rest_that_nobody_confirms_can_be_ended(start_lab, command):
     await lab.do(goal(lab, "time > 0.1"))
     await lab.do(command)
     await lab.until(lambda view: view.time > 0.5)
+
+
+@pytest.mark.processes
+async def test_the_lab_learns_of_guidance_while_it_replaces_its_cluster(start_lab):
+    """Opening a lesson or a walkthrough both changes the guidance and begins a new cluster."""
+    lab = await start_lab(seed=7, servers=1)
+    await asyncio.gather(lab.do("begin"), lab.do(str(GuidanceChanged(Guidance.WALKTHROUGH))))
 
 
 @pytest.mark.parametrize("encoded", ["", "[", "[1, 2, 3, 4]", "[" * 100_000, '{"a": 1}'])
