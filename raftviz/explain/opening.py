@@ -16,7 +16,8 @@ class OpeningPacer(ReadingPacer):
     def pace(self, view: ClusterView, now: float, *, is_scripted: bool = False) -> Pace:
         pace = super().pace(view, now, is_scripted=is_scripted)
         earliest_timeout = view.settings.election_timeout_min
-        is_opening = not view.term and now < earliest_timeout - INSTANT
+        has_user_acted = self._begun is not None
+        is_opening = not (view.term or has_user_acted) and now < earliest_timeout - INSTANT
         if is_opening and self.guidance is Guidance.INVITATION:
             rate = min(pace.rate, earliest_timeout / OPENING_READING)
             return Pace(rate, pace.phase, min(pace.until, earliest_timeout))

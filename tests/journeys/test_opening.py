@@ -10,6 +10,7 @@ from raftviz.api.flags import resolve_options
 from raftviz.api.opening import with_opening
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.model.pace import TIMEOUT_SECONDS
 from raftviz.tui import app
 from raftviz.viewer.preferences.file import SettingsFile
 from tests.journeys.audience import _watching
@@ -49,6 +50,15 @@ def test_the_timers_are_explained_before_one_candidate_wins():
         audience.press(":fork 10ms", "Space")  # a replay does not wait for a frame
         audience.wait_for("There is no leader")
         audience.wait_for("wins term 1")
+
+
+def test_a_command_does_not_wait_until_the_timers_have_been_explained():
+    with first_start() as audience:
+        audience.wait_for("5 of 5 up")
+        audience.press(":run until time >= 0.14")  # no timer has run out by then
+        given = audience.now
+        audience.wait_until(lambda: audience.state.virtual >= 0.14)
+        assert audience.now - given < TIMEOUT_SECONDS
 
 
 @pytest.mark.parametrize(
