@@ -26,6 +26,8 @@ FULL_READING = 2.0
 """The real seconds in which a newcomer reads a caption with its reason."""
 BRIEF_READING = HOP
 """The real seconds for a familiar stop, or one that a lesson's or a walkthrough's text explains."""
+OPENING_READING = 4.5
+"""The real seconds in which a newcomer reads what the timers are, before any can run out."""
 FULL_READINGS = 2
 """How many stops of a kind make it familiar."""
 
@@ -150,6 +152,10 @@ class ReadingPacer(Pacer):
 
     def pace(self, view: ClusterView, now: float, *, is_scripted: bool = False) -> Pace:
         pace = super().pace(view, now, is_scripted=is_scripted)
+        if self._is_opening(view, now):
+            earliest_timeout = view.settings.election_timeout_min
+            rate = min(pace.rate, earliest_timeout / OPENING_READING)
+            return Pace(rate, pace.phase, min(pace.until, earliest_timeout))
         reading = None if self.is_hurrying(view, now) else self.reading(view, now)
         if reading is not None and reading.is_full and view.settings.delay_spread:
             pace = self._with_beat(pace, view)
@@ -158,6 +164,12 @@ class ReadingPacer(Pacer):
         rate = (reading.until - reading.since) / reading.seconds
         phase = PacePhase.WATCHING if rate < pace.rate else pace.phase
         return Pace(min(rate, pace.rate), phase, min(pace.until, reading.until))
+
+    def _is_opening(self, view: ClusterView, now: float) -> bool:
+        """Return whether the invitation introduces the timers, and the user has not yet acted."""
+        if self.guidance is not Guidance.INVITATION or view.term or self._begun is not None:
+            return False
+        return now < view.settings.election_timeout_min - INSTANT
 
 
 def _are_in_step(server: ServerView, peer: ServerView) -> bool:
