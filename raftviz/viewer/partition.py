@@ -16,9 +16,10 @@ from raftviz.model.events import FULL_SPEED, CommandBegun, Event, LabStarted
 from raftviz.model.groups import Groups, groups_of
 from raftviz.model.view import ClusterView
 from raftviz.recording.changes import is_undoable
+from raftviz.viewer.caption import OUTCOME_SECONDS
 
-OUTCOME_SECONDS = 5.0
-"""The real seconds for which a heal's outcome is shown at a fixed rate, before anything moves."""
+OUTCOME_TIMEOUTS = 2
+"""The election timeouts of rest that outlast the outcome's caption at the automatic rate."""
 
 
 @value
@@ -102,5 +103,5 @@ def _outcome_span(view: ClusterView) -> float:
     """Return the simulated seconds of rest in which the outcome of a heal can be read."""
     longest_timeout = view.settings.election_timeout_max
     if view.clock.auto_rate:
-        return longest_timeout
+        return OUTCOME_TIMEOUTS * longest_timeout
     return max(longest_timeout, OUTCOME_SECONDS * min(view.clock.rate, FULL_SPEED))

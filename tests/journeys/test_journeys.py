@@ -115,7 +115,7 @@ def heal(audience, old, pause):
     outcome = "x=1 (lost|overwritten)|was overwritten"
     assert not audience.picture.shows(outcome), "an old outcome leaves"
     for picture in (picture for picture in audience.since(healed) if picture.shows(ending)):
-        for text in (f"x=2{AT} ✓ OK", "x=1 (lost|overwritten)", *knowledge):
+        for text in (rf"x=2{AT} (│.*\n.*│ )?✓ OK", "x=1 (lost|overwritten)", *knowledge):
             assert picture.shows(text), f"{text}:\n{picture.text}"
     check_never(audience.since(healed), LOST_ON_A_WIRE, "━ partition", "state x=1")
 
@@ -294,4 +294,4 @@ def test_the_readmes_story_shows_all_four_entries(size, is_first_start):
         write_to_both_sides(audience, AT_ONCE)
         audience.wait_for(*all_four, r"t1 +t2 +\[t2 *\].*\n.* x=1")
         audience.press("h")
-        audience.wait_for(*all_four, "x=1 overwritten")
+        audience.wait_for(*all_four, "x=1 (lost|overwritten)")
