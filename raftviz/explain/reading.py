@@ -58,6 +58,7 @@ class ReadingPacer(Pacer):
     def __init__(self, now: float = 0.0, guidance: Guidance = Guidance.NONE) -> None:
         super().__init__(now)
         self.guidance = guidance
+        self._is_introduced = False
         self._finder = StopFinder()
         self._readings: list[ReadingTime] = []
         """Those of the latest stop whose instant has ended, in order."""
@@ -71,13 +72,18 @@ class ReadingPacer(Pacer):
         if self._finder.has_news and (is_freeze or begins_instant(event, view.time)):
             self._end_instant(view)
         if is_freeze:  # the user reads for as long as it lasts
-            for reading in self._readings:
-                reading.until = reading.since
+            self.end_reading()
         is_restated = event.sequence == view.sequence
         if view.clock.auto_rate and not (is_restated or view.load or view.chaos):
             self._finder.apply(event, view)
         self._planned = None if self._finder.has_news else []
         super().apply(event, view)
+
+    def end_reading(self) -> None:
+        """Give no more time to what has been told so far, because the user wants to go on."""
+        self._is_introduced = True
+        for reading in self._readings:
+            reading.until = reading.since
 
     def _end_instant(self, view: ClusterView) -> None:
         readings = self._plan(view) if self._planned is None else self._planned
@@ -167,7 +173,8 @@ class ReadingPacer(Pacer):
 
     def _is_opening(self, view: ClusterView, now: float) -> bool:
         """Return whether the invitation introduces the timers, and the user has not yet acted."""
-        if self.guidance is not Guidance.INVITATION or view.term or self._begun is not None:
+        has_user_acted = self._is_introduced or self._begun is not None
+        if self.guidance is not Guidance.INVITATION or view.term or has_user_acted:
             return False
         return now < view.settings.election_timeout_min - INSTANT
 

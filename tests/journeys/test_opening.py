@@ -61,6 +61,15 @@ def test_a_command_does_not_wait_until_the_timers_have_been_explained():
         assert audience.now - given < TIMEOUT_SECONDS
 
 
+def test_the_key_for_next_does_not_wait_either():
+    with first_start() as audience:
+        audience.wait_for("5 of 5 up")
+        audience.press("n")
+        pressed = audience.now
+        audience.wait_until(lambda: audience.state.virtual >= 0.14)
+        assert audience.now - pressed < TIMEOUT_SECONDS
+
+
 @pytest.mark.parametrize(
     "settings", [{"delay_spread": SPREAD}, {"servers": 9}, {"pre_vote": True}], ids=str
 )
