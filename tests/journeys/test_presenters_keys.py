@@ -55,7 +55,8 @@ def lecture(tmp_path):
             send, audience.sent = lab.command, []
 
             async def command(text):
-                audience.sent.append(text)
+                if not text.startswith("#!guidance"):  # it sets only the pace
+                    audience.sent.append(text)
                 return await send(text)
 
             audience.lesson.playback.run._sender._send = lab.command = command

@@ -69,9 +69,8 @@ def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
 
 def test_without_a_command_the_explorer_opens(screen: Screen) -> None:
     assert raftviz().exit_code == 7
-    assert screen.shown == [(LabOptions(rate=0.1, auto_rate=True), None)], (
-        "slow enough to see an election"
-    )
+    free_play = LabOptions(rate=0.1, auto_rate=True, delay_spread=0.003)
+    assert screen.shown == [(free_play, None)], "slow enough to see each vote"
 
 
 @pytest.mark.parametrize("command", [[], ["share"], ["lesson", "elections"], ["play", "figure-8"]])

@@ -253,12 +253,12 @@ async def test_tab_lets_every_panel_have_its_turn_on_a_small_screen() -> None:
 
 async def test_arrows_look_at_older_entries_and_come_back() -> None:
     async with explorer(lab_of(replication()), (60, 24)) as pilot:
-        assert "3 z=7" in text_of(pilot)
+        assert "3 z=7" in text_of(pilot).partition("─Logs")[2]
         await press(pilot, "left")
-        assert "3 z=7" not in text_of(pilot)
+        assert "3 z=7" not in text_of(pilot).partition("─Logs")[2]
         assert "►" in next(row for row in text_of(pilot).splitlines() if "index" in row)
         await press(pilot, "right")
-        assert "3 z=7" in text_of(pilot)
+        assert "3 z=7" in text_of(pilot).partition("─Logs")[2]
 
 
 @pytest.mark.thorough
