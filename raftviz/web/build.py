@@ -9,7 +9,6 @@ build. Deno has an official package on PyPI, so Node.js is not needed.
 from __future__ import annotations
 
 import base64
-import gzip
 import hashlib
 import json
 import os
@@ -17,6 +16,7 @@ import re
 import shutil
 import sys
 import tempfile
+import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
@@ -57,13 +57,16 @@ LOCK = "pyodide/pyodide-lock.json"
 
 The web page gets a copy in which the package index is empty.
 """
-GZIPPED = {name: f"{name}.gz" for name in (ARCHIVE, "pyodide.asm.wasm")}
+GZIP_MEMORY_LEVELS = {ARCHIVE: 8, "pyodide.asm.wasm": 6}
+"""A lower level gives shorter blocks, which save 22 kB of the WebAssembly code."""
+GZIPPED = {name: f"{name}.gz" for name in GZIP_MEMORY_LEVELS}
 """The two largest files, and the names under which the page has them.
 
 Many hosts compress neither, so the build does, and ``page/download.js`` decompresses them.
 """
 GZIP_LEVEL = 9
 """Compared with level 6, this costs a build 3 s, and saves each visitor 100 kB."""
+_GZIP_FORMAT = 16 + zlib.MAX_WBITS
 
 RECORDING = "run.raftviz"
 """The file name of the recording that an exported page opens."""
@@ -118,7 +121,7 @@ def build(
     lock = json.loads((parts / LOCK).read_text(encoding="utf-8"))
     contents[Path(LOCK).name] = json.dumps({"info": lock["info"], "packages": {}}).encode()
     for name, gzipped in GZIPPED.items():
-        contents[gzipped] = gzip.compress(contents.pop(name), GZIP_LEVEL, mtime=0)
+        contents[gzipped] = _gzip(contents.pop(name), GZIP_MEMORY_LEVELS[name])
     contents[INDEX] = _guarded(contents)
     _check_folder(folder, contents)  # again: compiling takes a while, and may add files
     report(f"Writing {len(contents)} files")
@@ -156,6 +159,11 @@ def _guarded(contents: Mapping[str, bytes]) -> bytes:
     script = f"const FILE_SIZES = {json.dumps(sizes)};\n{source}".encode()
     checksum = base64.b64encode(hashlib.sha256(script).digest())
     return contents[INDEX].replace(b"{checksum}", checksum).replace(b"{guard}", script)
+
+
+def _gzip(data: bytes, memory_level: int) -> bytes:
+    compressor = zlib.compressobj(GZIP_LEVEL, wbits=_GZIP_FORMAT, memLevel=memory_level)
+    return compressor.compress(data) + compressor.flush()
 
 
 def _check_folder(folder: Path, names: Iterable[str]) -> None:
