@@ -125,7 +125,7 @@ class PhonePictures:
         if not self._is_crowded:
             return min(SPACED * servers + LOGS_EXTRA_ROWS, PHONE_ROWS)
         rows = DENSE * servers + DENSE_LOGS_EXTRA_ROWS + lines_for_majorities(state, PHONE_WIDTH)
-        sides = len(state.shown.division.groups)
+        sides = len(state.division.groups)
         if sides > 1 and cites_machines(state):
             rows += sides  # the boundary has taken the rows of the states
         return min(rows, PHONE_ROWS)

@@ -38,7 +38,7 @@ from raftviz.viewer.concealment import concealed, is_injected_loss
 from raftviz.viewer.feed import History
 from raftviz.viewer.load import LoadHistory
 from raftviz.viewer.messages import MessageLooks
-from raftviz.viewer.partition import Division, LastPartition
+from raftviz.viewer.partition import LastPartition
 from raftviz.viewer.roles import RoleHistory
 from raftviz.viewer.stall_watch import StallWatch
 
@@ -174,11 +174,6 @@ class Moment:
         if self._fault_count is None:
             self._fault_count = len(active_faults(self.view))
         return self._fault_count
-
-    @property
-    def division(self) -> Division:
-        """The sides by which the picture is arranged. They outlast a partition for a while."""
-        return self.last_partition.division(self.view)
 
     @property
     def stall(self) -> ClusterStall | None:

@@ -48,36 +48,36 @@ class LastPartition:
         self._kept: Division | None = None
         self._examined: tuple[int, int] | None = None
         """The last change of a link and the number of servers when the groups were last found."""
-        self._is_healed = False
+        self._healed_in = 0
+        """The sequence number of the heal; 0 while the partition lasts."""
         self._active_at = 0.0
         """The simulated time at which the cluster was last partitioned, or not at rest."""
 
-    def division(self, view: ClusterView) -> Division:
-        """Return the sides of the present partition, or else of the one that was just healed."""
-        groups = groups_of(view)
-        kept = self._kept
-        if kept is not None and len(groups) == 1 and kept.servers == view.servers.keys():
+    def division(self, view: ClusterView, set_up_end: int = 0) -> Division:
+        """Return the sides of the present partition, or else of the one that was just healed.
+
+        A heal up to the event ``set_up_end`` has only prepared a scene, and nobody has seen it.
+        """
+        groups, kept = groups_of(view), self._kept
+        was_seen = (self._healed_in or view.rewired_in) > set_up_end
+        if kept and was_seen and len(groups) == 1 and kept.servers == view.servers.keys():
             return kept
         return Division(groups, view.rewired_in)
-
-    def forget(self) -> None:
-        """Arrange the picture by the present network, as if no heal had been seen."""
-        self._kept = self._examined = None
 
     def apply(self, event: Event, view: ClusterView) -> None:
         """Look at the end of each instant: within one, a command changes the links one by one."""
         if begins_instant(event, view.time):
             self._end_instant(view, now=event.virtual_time)
         if self._moves_on(event, view):
-            self.forget()
+            self._kept = self._examined = None
 
     def _moves_on(self, event: Event, view: ClusterView) -> bool:
         """Return whether a new cluster, or the user's next change, leaves the last heal behind."""
         match event.what:
             case LabStarted():
                 is_restated = event.virtual_time > 0  # as after a fork, until its history arrives
-                return not (is_restated and self._is_healed)
-            case CommandBegun(text=text) if self._kept is not None and self._is_healed:
+                return not (is_restated and self._healed_in)
+            case CommandBegun(text=text) if self._kept is not None and self._healed_in:
                 return is_undoable(text) and is_at_rest(view)
         return False
 
@@ -86,11 +86,11 @@ class LastPartition:
         if network != self._examined:
             self._examined = network
             present = Division(groups_of(view), view.rewired_in)
-            self._is_healed = not present.has_sides
+            self._healed_in = 0 if present.has_sides else self._healed_in or view.rewired_in
             self._active_at = view.time
             if present.has_sides:
                 self._kept = replace(present, is_healed=True)
-        if self._kept is None or not self._is_healed:
+        if self._kept is None or not self._healed_in:
             return
         never_rests = view.load or view.chaos
         if not (never_rests or is_at_rest(view)):

@@ -35,6 +35,7 @@ from raftviz.viewer.lesson import FREE_PLAY, LessonPresentation, Presenter
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.motion import Move, Pull
 from raftviz.viewer.panel_names import LOGS
+from raftviz.viewer.partition import Division
 from raftviz.viewer.redraw import watched_fields
 from raftviz.viewer.saved import SavedMoments
 from raftviz.viewer.user import (
@@ -209,19 +210,22 @@ class ScreenState:
             return False
         return self.real_now - self._goal_shown_at < REACTION_SECONDS
 
+    @property
+    def division(self) -> Division:
+        """The sides by which the picture is arranged."""
+        return self.shown.last_partition.division(self.view, self.set_up_end)
+
     def forget_news_of_set_up(self) -> None:
         """Keep what has prepared a lesson's step out of the captions, the events and the links."""
         self.set_up_end = self.live.view.sequence
         for moment in filter(None, (self.live, self.masked)):
             self._forget_set_up_in(moment)
-            moment.last_partition.forget()
 
     def forget_set_up(self) -> None:
         """Leave out the events so far, if they are the invented run that led to an example."""
         if self._lesson.example:
             self.set_up_end = self.live.view.sequence
             self._forget_set_up_in(self.live)
-            self.live.last_partition.forget()
 
     def _forget_set_up_in(self, moment: Moment) -> None:
         moment.caption.forget(moment.view)

@@ -213,7 +213,7 @@ def test_the_ending_is_told_again_after_the_heal_is_undone():
     with audience_of(SMALL, seed=7) as audience:
         watch_election(audience, AT_ONCE)
         write_to_both_sides(audience, AT_ONCE)
-        audience.wait_for("x = 2 is stored")
+        audience.wait_for(r"put x=2→S\d.*\n.*✓ OK")
         audience.press("h")
         audience.wait_for("x=2 survives")
         audience.press("Ctrl-U")

@@ -69,9 +69,17 @@ class Client:
 
 
 def clients_of(
-    view: ClusterView, seating: Seating, division: Division, *, can_write: bool = False
+    view: ClusterView,
+    seating: Seating,
+    division: Division,
+    *,
+    can_write: bool = False,
+    omits_idle: bool = False,
 ) -> list[Client]:
-    """Return a client for each side that has room for one. It keeps its seat and its name."""
+    """Return a client for each side that has room for one. It keeps its seat and its name.
+
+    With ``omits_idle``, only the sides with requests have one, or else the leader's.
+    """
     seated = [side for side, region in enumerate(seating.clients) if region]
     if not seated:
         return []
@@ -81,6 +89,9 @@ def clients_of(
         server = server_of(operation)
         side = side_of[server] if server in side_of else seated[0]
         requests[side].append(operation)
+    if omits_idle:
+        leaders_side = side_of[view.leader] if view.leader in side_of else seated[0]
+        seated = [side for side in seated if requests[side]] or [leaders_side]
     action = "writes" if view.settings.supports.key_value else "proposes"
     clients = []
     by_lowest_id = sorted(seated, key=lambda side: seating.groups[side])  # lessons name client A

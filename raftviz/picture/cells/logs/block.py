@@ -104,7 +104,7 @@ def plan_block(state: ScreenState, logs: Logs, room: int, height: int) -> EntryP
 def _lines_for_partition(state: ScreenState) -> int:
     """Return the lines to reserve between the sides of a present or an expected partition."""
     sides = forecast(state).sides if is_in_step(state) else _SIDES_IN_FREE_PLAY
-    boundaries = max(sides, len(state.shown.division.groups)) - 1
+    boundaries = max(sides, len(state.division.groups)) - 1
     return boundaries * _BOUNDARY_LINES
 
 
@@ -114,7 +114,7 @@ def block_rows(state: ScreenState, plan: EntryPlan, height: int) -> Rows:
     If there are more rows than planned, the margins shrink first, and then the footer.
     """
     view = state.view
-    sides = state.shown.division.groups
+    sides = state.division.groups
     partition_lines = len(sides) - 1
     spare = spare_lines(state, plan, height)
     room_above = max(spare - partition_lines - _LEAST_FOOTER_LINES, 0)

@@ -51,7 +51,7 @@ def draw_table(
     The parts that a lesson has not yet introduced (``state.lesson.hidden``) are left out.
     """
     draw_grid(canvas, state, table)
-    if not state.shown.division.is_healed:
+    if not state.division.is_healed:
         for y in table.rows.boundaries:
             draw_dashes(canvas, y, state.palette, phase=left)
     marks = draw_marks(canvas, state, table)

@@ -77,7 +77,7 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
     needs_remarks = bool(rows.boundaries) or not is_subject_compacted(state)
     if needs_remarks and hidden.isdisjoint((ScreenPart.REMARKS, ScreenPart.COMMIT)):
         draw_remarks(canvas, state, table, majorities)
-    has_line = bool(rows.boundaries) and not state.shown.division.is_healed
+    has_line = bool(rows.boundaries) and not state.division.is_healed
     if table.is_main and has_line and ScreenPart.SIDES not in hidden:
         _draw_side_labels(canvas, state, rows.boundaries)
 

@@ -92,7 +92,7 @@ def spare_lines(state: ScreenState, plan: EntryPlan, height: int) -> int:
     view = state.view
     if not plan.form.is_boxed:
         return height - INDEX_LINES - len(view.servers) * plan.form.lines
-    boundaries = len(state.shown.division.groups) - 1
+    boundaries = len(state.division.groups) - 1
     return height - INDEX_LINES - len(view.servers) * plan.pitch - boundaries
 
 

@@ -307,7 +307,7 @@ def _stacks_entries(state: ScreenState, panel: _Panel) -> bool:
     if cites_machines(state) and panel.width >= _WIDE:  # entries of one line keep their commands
         other_lines += 1
     if for_majorities := lines_for_majorities(state, panel.width):
-        other_lines += for_majorities + len(state.shown.division.groups) - 1
+        other_lines += for_majorities + len(state.division.groups) - 1
     if panel.height < SPACED * row_count + other_lines:
         return False
     if panel.is_main:
@@ -361,7 +361,7 @@ def _spacings(
         return Spacing(AIRY), Spacing(SPACED)
     if not is_airy:
         return (Spacing(SPACED),)
-    has_sides = state.shown.division.has_sides  # the last side then has a remark
+    has_sides = state.division.has_sides  # the last side then has a remark
     return Spacing(AIRY, footer_lines=2 if has_sides else 0), Spacing(SPACED)
 
 
@@ -385,7 +385,7 @@ def _rows(
     }
     return arrange_rows(
         state.view,
-        state.shown.division.groups,
+        state.division.groups,
         height,
         spacings=spacings,
         boundaries=boundaries,

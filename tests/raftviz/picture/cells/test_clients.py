@@ -9,7 +9,7 @@ from raftviz.model.groups import groups_of
 from raftviz.picture.cells.clients import Wire, clients_of, wires_of
 from raftviz.picture.cells.seats import seating
 from raftviz.viewer.lab import LabStatus
-from raftviz.viewer.moment import Moment
+from raftviz.viewer.partition import LastPartition
 from tests.raftviz.picture.clusters import cluster, emit, kill, picture, split
 
 PUT, GET = ev.OperationKind.PUT, ev.OperationKind.GET
@@ -28,7 +28,7 @@ def answer(view, number, outcome=ev.Outcome.OK, value=b""):
 
 
 def wires(view, virtual=0.0):
-    clients = clients_of(view, seating(groups_of(view), 77, 25), Moment(view).division)
+    clients = clients_of(view, seating(groups_of(view), 77, 25), LastPartition().division(view))
     return [next(iter(wires_of(client, view, virtual)), None) for client in clients]
 
 
@@ -130,7 +130,7 @@ def test_a_request_that_ends_after_a_later_one_is_shown_with_its_reply(size):
     view.time += 0.1
     answer(view, slow)
     assert "x=1" in picture(view, *size)
-    (client,) = clients_of(view, seating(groups_of(view), 77, 25), Moment(view).division)
+    (client,) = clients_of(view, seating(groups_of(view), 77, 25), LastPartition().division(view))
     assert Wire(2, is_reply=True, is_lost=False) in wires_of(client, view, view.time)
 
 
