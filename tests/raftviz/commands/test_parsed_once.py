@@ -41,7 +41,8 @@ async def test_the_viewer_parses_a_command_once(parses, keys, text):
         while (last := pilot.app.state.prompt.last_command) is None or last.answer is None:
             await asyncio.sleep(0)
         await show(pilot)
-        assert f": {text}" in text_of(pilot)
+        is_typed = keys[0] == ":"
+        assert (f": {text}" in text_of(pilot)) == is_typed, "a key has no echo"
     assert lab.commands == [text]
     assert parses == {text: 1}
 

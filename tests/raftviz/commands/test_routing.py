@@ -35,7 +35,7 @@ async def test_every_command_on_the_screen_has_a_case_in_the_runner(monkeypatch)
     texts = [text for spec in TABLE if spec.scope is Scope.VIEWER for text in spec.examples]
     async with explorer(FakeLab(*cluster(3, leader=1, term=1))) as pilot:
         runner, sent = pilot.app.actions.commands, []
-        monkeypatch.setattr(runner, "_perform_then", lambda line, _: sent.append(line.text))
+        monkeypatch.setattr(runner.queue, "send", lambda line, *_: sent.append(line.text))
         for name in ("_end", "_compare"):
             monkeypatch.setattr(runner, name, lambda *_: None)
         monkeypatch.setattr(commands, "open_help", lambda *_: None)
