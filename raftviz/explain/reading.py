@@ -18,7 +18,7 @@ from raftviz.explain.news.item import News
 from raftviz.explain.stops import StopFinder
 from raftviz.model.events import ClockChanged, Event, LinkChanged
 from raftviz.model.journal import Flight
-from raftviz.model.pace import HOP, INSTANT, Guidance, Pace, PacePhase, Pacer
+from raftviz.model.pace import CLOSEST_ARRIVALS, HOP, INSTANT, Guidance, Pace, PacePhase, Pacer
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 
@@ -98,7 +98,9 @@ class ReadingPacer(Pacer):
         if not told or (last is not None and self._outranks(last, told[-1], view)):
             return []
         seconds = max(self._seconds_for(news, view) for news in told)
-        lull = self._earliest_news(view) - view.time
+        # Rivals that start in all but the same instant share one reading.
+        margin = CLOSEST_ARRIVALS * view.settings.delay if told[-1].is_candidacy else 0.0
+        lull = self._earliest_news(view, after=view.time + margin) - view.time
         if seconds == BRIEF_READING and not (last and last.is_full and last.reaches(view.time)):
             hops = 2 if view.settings.delay_spread else 1  # the stops of a round trip are crowded
             lull = max(lull, hops * view.settings.delay)
@@ -124,7 +126,7 @@ class ReadingPacer(Pacer):
         is_new = self._occurrences[_kind_of(news)] < FULL_READINGS
         return FULL_READING if is_new or self.guidance is Guidance.INVITATION else BRIEF_READING
 
-    def _earliest_news(self, view: ClusterView) -> float:
+    def _earliest_news(self, view: ClusterView, after: float) -> float:
         """Return the first simulated time at which a delivery or a timeout may be news."""
         dues = [request.due for request in view.requests.values() if not request.held]
         dues += [flight.due for flight in view.flights.values() if self._may_be_news(flight, view)]
@@ -135,7 +137,7 @@ class ReadingPacer(Pacer):
             elif not all(_are_in_step(server, peer) for peer in running):
                 dues.append(server.timer.deadline + view.settings.delay)
         horizon = view.time + view.settings.election_timeout_max
-        return min([horizon, *(due for due in dues if due > view.time + INSTANT)])
+        return min([horizon, *(due for due in dues if due > after + INSTANT)])
 
     def _may_be_news(self, flight: Flight, view: ClusterView) -> bool:
         """Return whether a message is more than a periodic heartbeat, or the reply to one."""
