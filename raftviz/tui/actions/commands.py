@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 from collections import deque
 from collections.abc import Callable, Sequence
@@ -260,8 +261,20 @@ class CommandRunner:
         self.queue.send(line, partial(self.perform, line))
 
     async def send_silently(self, text: str) -> Answer:
-        """Send the lab a text that the user has not typed, and so the status line does not show."""
-        return await self.queue.send(CommandText(text), partial(self._ask_lab, text)).wait()
+        """Send the lab a text that the user has not typed, and so the status line does not show.
+
+        The text keeps its place in the queue even if the caller is cancelled.
+        """
+        answered: asyncio.Future[Answer] = asyncio.get_running_loop().create_future()
+
+        async def pass_on_answer() -> Answer:
+            answer = await self._ask_lab(text)
+            if not answered.cancelled():
+                answered.set_result(answer)
+            return answer
+
+        self.queue.send(CommandText(text), pass_on_answer)
+        return await answered
 
     async def _ask_lab(self, text: str) -> Answer:
         lab = self._current_lab()

@@ -127,3 +127,16 @@ async def test_escape_cancels_a_fork_for_which_other_commands_wait():
         burst(pilot.app, ESCAPE)
         await show(pilot)
     assert lab.commands == ["fork 1s", "fork off"]
+
+
+async def test_a_silent_command_survives_the_cancellation_of_its_caller():
+    lab = SlowLab()
+    async with explorer(lab) as pilot:
+        caller = asyncio.create_task(pilot.app.actions.commands.send_silently("freeze"))
+        await until(pilot, lambda: "freeze" in lab.commands)
+        caller.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await caller
+        lab.may_answer.set()
+        await answer_to(pilot, "kill 1")
+    assert lab.commands == ["freeze", "kill 1"]
