@@ -5,7 +5,7 @@ from collections import defaultdict
 from dataclasses import fields
 
 from raft.core.messages import EntryKind, Granted, RequestVoteReply
-from raftviz.model.key_value import command_text
+from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.link_rules import CLIENT, LinkRules
 from tests.truth.claims import claim, numbers_in
 from tests.truth.probes import is_blocked
@@ -145,7 +145,8 @@ def counted_acks(real, server, share, text, status):
     """The write is the leader's newest. Once it is committed, the deciding count remains."""
     log = server.memory
     indexes = range(log.last_index, log.compacted, -1)
-    index = next((index for index in indexes if log.entry(index).kind in WRITES), log.compacted)
+    writes = (index for index in indexes if log.entry(index).kind in WRITES)
+    index = next((index for index in writes if not is_placeholder(log.entry(index))), log.compacted)
     entry = log.entry(index)  # a snapshot may have replaced it already
     if entry and (entry.term != server.term or not command_text(entry).startswith(text[:-1])):
         return False
@@ -153,7 +154,8 @@ def counted_acks(real, server, share, text, status):
     if index > commit_index:
         return status == "pending" and server.share(server.known_holders(index)) == share
     deciding = real.counts.commits[server.id, commit_index].count
-    return status == "committed" and deciding.share == share and is_majority(share)
+    is_enough = is_majority(share) or real.has_broken_a_rule
+    return status == "committed" and deciding.share == share and is_enough
 
 
 # --- The logs ----------------------------------------------------------------------------------

@@ -299,7 +299,7 @@ def test_the_partition_demo_tells_its_story_without_an_undone_crash(shots, pause
         audience.press("%", "Enter")
         audience.wait_for(TWO_LEADERS)
         audience.press("w", "Enter", "w", "Enter")
-        audience.wait_for("x = 2 is stored")
+        audience.wait_for(r"put x=2→S\d.*\n.*✓ OK")
         audience.pause(pause)
         audience.press("h")
         audience.wait_for("x=2 survives")

@@ -170,6 +170,10 @@ async def declare_files_fresh(cluster: Cluster) -> None:
     await found(cluster)
     await cluster.restart(cluster.founders)
     await cluster.settle("after a restart of machines that were declared fresh")
+    for server in cluster.founders:
+        records = _file_of(cluster, server)
+        if len(set(records)) < len(records):
+            cluster.fail(Violation.REPEATED, f"server {server} has {records}")
 
 
 async def found_with_failing_snapshot(cluster: Cluster) -> None:
