@@ -148,7 +148,7 @@ def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
     truncations = (each for each in focus.news if isinstance(each.what, EntriesTruncated))
     if focus.state.lesson.in_walkthrough and all(each.source != server.id for each in truncations):
         return  # an earlier page has shown them
-    for mark in overwrite_marks(focus.state, server, is_busy=False):
+    for mark in overwrite_marks(focus.state, server, is_busy=False, is_brief=True):
         text = mark.wordings[0]
         short = mark.placed(OVERWRITTEN) if text == OVERWRITTEN else text
         yield DiagramNote(mark.placed(text), NoteTone.BAD, short)

@@ -26,10 +26,13 @@ _VALUE_LIMIT = 12
 """The width to which a lost value is shortened."""
 
 
-def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[MarkText]:
+def overwrite_marks(
+    state: ScreenState, server: ServerView, *, is_busy: bool, is_brief: bool = False
+) -> list[MarkText]:
     """Mark any entries that were just deleted, and lost values until the user's next action.
 
     The row ``is_busy`` if it shows a message or a vote, which an old mark must not displace.
+    A mark that ``is_brief`` does not say that the entries were uncommitted.
     """
     truncated = server.log.truncated
     is_news = is_fresh(truncated, server, state)
@@ -49,7 +52,8 @@ def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) ->
     else:
         return []
     named = [f"{name} {verb}" for name in names for verb in _VERBS]
-    if named and not state.lesson.is_guided and _were_never_committed(state, server):
+    gives_cause = not (is_brief or state.lesson.is_guided)
+    if named and gives_cause and _were_never_committed(state, server):
         named = [*(f"uncommitted {names[0]} {verb}" for verb in _VERBS), *named]
     mark = MarkText(
         wordings=(*named, *_unnamed(state, server)),
