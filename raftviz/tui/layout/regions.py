@@ -176,7 +176,9 @@ class _ExplorerLayout:
         if ScreenPart.CAPTIONS in situation.hidden:
             return area
         # The outcome of a heal needs the second row, and must not move the picture.
-        expects_outcome = situation.is_partitioned and not situation.has_lesson
+        # At a medium width, the cluster has a spare row for it.
+        is_medium = MEDIUM_WIDTH <= area.width < WIDE_SCREEN
+        expects_outcome = situation.is_partitioned and not (situation.has_lesson or is_medium)
         if area.width < SIDE_BY_SIDE_WIDTH or situation.has_long_caption or expects_outcome:
             has_two_rows = area.height >= NARROW_CAPTION_ROWS
         elif area.width < WIDE_SCREEN:
