@@ -33,6 +33,8 @@ class Expression:
         """The names of the variables that the expression reads, and that the caller must supply."""
         self.functions = list(parser.functions)
         """The names of the functions and methods that the expression calls."""
+        self.strings = frozenset(parser.strings)
+        """The values of its string literals."""
         self.impossible = sorted(parser.impossible)
         """The tests whose result never depends on the variables' values, from left to right."""
 

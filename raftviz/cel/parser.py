@@ -91,6 +91,7 @@ class Parser:
         self.variables: dict[str, None] = {}
         """The expression's free variables (not bound by a macro), in order of first use."""
         self.functions: dict[str, None] = {}
+        self.strings: set[str] = set()
         self.impossible: list[Impossible] = []
         self._text = text
         self._declared = declared
@@ -232,6 +233,8 @@ class Parser:
             return self._integer(is_negative=False)
         if self._kind in ("float", "string", "raw"):
             literal = self._double() if self._kind == "float" else self._string()
+            if isinstance(literal, str):
+                self.strings.add(literal)
             self._next()
             return _constant(literal)
         if self._kind == "name" and self._word != "in":

@@ -155,10 +155,6 @@ class Narrator:
 
     def _state(self) -> str:
         view = self._view
-        violated = (
-            f"; {name} is violated"
-            for name, (_, verdict) in view.verdicts.items()
-            if verdict.violated
-        )
+        violated = (f"; {name} is violated" for name in view.violations)
         frozen = "" if view.clock.rate else "; time is frozen"
         return f"{_spoken_servers(view)}{frozen}{''.join(violated)}"

@@ -79,7 +79,7 @@ class RunSummary:
         """Return the statistics as text, by label."""
         led = [f"S{server} ({term})" for server, term in self.leaders]
         more = [f"and {len(led) - MAX_LEADERS} more"] if len(led) > MAX_LEADERS else []
-        violated = [name for name, (_, verdict) in self.view.verdicts.items() if verdict.violated]
+        violated = self.view.violations
         others = f" and {len(violated) - 1} more" if len(violated) > 1 else ""
         guessed = " (guessed)" if has_guesses(self.view) else ""
         unchecked = {property_ for gap in gaps_in(self.view) for property_ in gap.properties}

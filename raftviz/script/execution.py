@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -120,6 +120,8 @@ class Expectation:
     held: bool = False
     error: ConditionError | None = None
     is_hopeless: Callable[[], bool] | None = None
+    violations: Sequence[str] = ()
+    """The violations that the condition names, and that had occurred when it held."""
 
     @property
     def is_decided(self) -> bool:
@@ -133,6 +135,8 @@ class Expectation:
                 self.held = self.condition.holds(view)
             except ConditionError as error:
                 self.error = error
+            if self.held:
+                self.violations = self.condition.named_violations(view)
 
 
 class Waiter:

@@ -10,16 +10,15 @@ from raftviz import scenarios
 from tests.programs import python_program
 from tests.support.deadline import DEADLINE
 from tests.support.paths import ROOT
-from tests.support.shipped import status_of
 from tests.windows.wine import HOME, windows_path
 
 pytestmark = pytest.mark.slow
 
 
-def on_linux(arguments, status=0):
+def on_linux(arguments):
     """Return the lines that this Python prints when it runs with these arguments."""
     finished = subprocess.run([sys.executable, *arguments], capture_output=True, timeout=DEADLINE)
-    assert finished.returncode == status, finished.stderr.decode()
+    assert finished.returncode == 0, finished.stderr.decode()
     assert finished.stdout
     return finished.stdout.decode().splitlines()
 
@@ -28,8 +27,7 @@ def on_linux(arguments, status=0):
 @pytest.mark.parametrize("name", scenarios.names())
 def test_a_scenario_gives_the_same_events_as_on_linux(windows, name, backend):
     arguments = ["-m", "raftviz", "run", name, "--seed", "7", "--comparable", *backend]
-    status = status_of(name)
-    assert windows.run(*arguments, status=status).splitlines() == on_linux(arguments, status)
+    assert windows.run(*arguments).splitlines() == on_linux(arguments)
 
 
 def test_the_pipes_of_servers_are_closed(windows):

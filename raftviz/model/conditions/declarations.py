@@ -8,6 +8,7 @@ from dataclasses import replace
 from raft.core.events import Role
 from raft.core.words import role_name
 from raftviz.cel.types import BOOL, NATURAL, NUMBER, STRING, Type, ValueKind, list_of, record
+from raftviz.model.checkers.properties import PROPERTIES, MachineProperty
 from raftviz.model.conditions.variables import SERVER_NAME
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.text.messages import MessageKind
@@ -53,6 +54,7 @@ _SERVER_FIELDS = {
 }
 _SERVER = record("a server", _named(_SERVER_FIELDS))
 _OPERATION = record("an operation", _named(_OPERATION_FIELDS))
+_VIOLATION = replace(_words((*PROPERTIES, MachineProperty.DETERMINISM.value)), name="a violation")
 _VARIABLES = _named(
     {
         **dict.fromkeys(("leader", "leaders", "term", "commit", "alive"), NATURAL),
@@ -62,6 +64,7 @@ _VARIABLES = _named(
         "messages": list_of(record("a message", _named(_MESSAGE_FIELDS))),
         "operations": list_of(_OPERATION),
         "last": _OPERATION,
+        "violations": list_of(_VIOLATION),
     }
 )
 

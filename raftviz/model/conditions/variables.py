@@ -36,6 +36,7 @@ NAMES = {
     "messages": "the messages in flight, as a list",
     "operations": "the clients' operations so far, as a list",
     "last": "the latest operation",
+    "violations": 'the properties that this cluster has violated, such as ["Election Safety"]',
     "start": "in a lesson's goal: all these variables at the start of the step",
 }
 SERVER_FIELDS = {
@@ -245,6 +246,7 @@ VALUES: dict[str, Callable[[ClusterView], Any]] = {
     "messages": lambda view: [_message(flight) for flight in view.flights.values()],
     "operations": lambda view: [_operation(known) for known in view.operations],
     "last": lambda view: _operation(view.operations[-1] if view.operations else None),
+    "violations": lambda view: view.violations,
 }
 
 

@@ -22,7 +22,6 @@ from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lesson.rehearsal import rehearse
 from raftviz.model.events import Program, Warned
 from raftviz.model.text.json import event_json
-from tests.support.shipped import status_of
 
 BUSY = """
 wait leader != 0
@@ -219,7 +218,7 @@ async def test_a_server_that_hangs_is_reported_and_time_advances(start_lab, tmp_
 def test_a_scenario_gives_one_trace_on_processes_and_without(name):
     script = ["run", "--comparable", "--seed", "1", name]
     there, here = (CliRunner().invoke(main, script + more) for more in ([], ["--in-process"]))
-    assert there.exit_code == status_of(name), there.stderr
+    assert there.exit_code == 0, there.stderr
     assert first_difference(there.stdout.splitlines(), here.stdout.splitlines()) is None
 
 
