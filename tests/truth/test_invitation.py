@@ -101,7 +101,7 @@ def is_outdated(real, server):
     return server.leads and server.term < real.leaders[-1].term
 
 
-@says(r"A write commits once its leader hears from a majority\.")
+@says(r"A write needs acks from a majority\. The leader counts itself\.")
 def has_open_write(real):
     is_waiting = any(call.reply is None for call in real.calls.values())
     return is_waiting or any(each.core.commit_index < each.memory.last_index for each in real)

@@ -16,6 +16,8 @@ DOZE = 0.25
 """The seconds between ticks once the timer has slowed."""
 MAX_TICKS = 8
 """The most timer ticks between two frames, which sets the lowest frame rate."""
+SLOW_HOP = 1.5
+"""The real seconds on a wire beyond which a message moves smoothly at half the frame rate."""
 MAX_CPU_USAGE = 0.5
 """The CPU usage, as a fraction of one core, above which the frame rate is lowered."""
 IDLE = 0.6
@@ -24,10 +26,12 @@ WINDOW = 1.0
 """The real seconds over which the CPU usage and the speed of simulated time are measured."""
 NEARLY = 0.8
 """The fraction of the requested simulation speed below which the measured speed is displayed."""
+FEW_OBJECTS = 700
+"""The number of new objects below which a garbage collection is not worth its fixed cost."""
 SWEEPS = 9000
 """The number of young-generation garbage collections between two full collections.
 
-At one per timer tick, that is about five minutes of animation.
+That is at least five minutes of animation.
 """
 _MIDDLE_GENERATION = 1
 _OLDEST_GENERATION = 2
@@ -39,8 +43,9 @@ def sweep() -> None:
     Left alone, Python collects in large batches that delay keys. A full collection takes a tenth
     of a second with a busy cluster and finds little, so it runs rarely.
     """
-    sweeps_since_full = gc.get_count()[_OLDEST_GENERATION]
-    gc.collect(_OLDEST_GENERATION if sweeps_since_full >= SWEEPS else _MIDDLE_GENERATION)
+    new_objects, _, sweeps_since_full = gc.get_count()
+    if new_objects >= FEW_OBJECTS:
+        gc.collect(_OLDEST_GENERATION if sweeps_since_full >= SWEEPS else _MIDDLE_GENERATION)
 
 
 @dataclass(slots=True)
@@ -64,16 +69,18 @@ class FrameRate:
         self._since = self.clock()
         self._spent = self.cost()
 
-    def tick(self, *, covered: bool = False) -> bool:
+    def tick(self, *, covered: bool = False, is_slow: bool = False) -> bool:
         """Count a tick; return whether to draw now.
 
-        A screen that is ``covered`` by a dialog is drawn at the lowest rate.
+        A screen that is ``covered`` by a dialog is drawn at the lowest rate. One that ``is_slow``
+        to change is drawn at no more than half the full rate.
         """
         now = self.clock()
         if now - self._since >= WINDOW:
             self._adapt(now)
         self._ticks += 1
-        period = MAX_TICKS if covered else self.every
+        shortest = 2 if is_slow else 1
+        period = MAX_TICKS if covered else max(self.every, shortest)
         return self._ticks % period == 0
 
     def _adapt(self, now: float) -> None:

@@ -14,6 +14,7 @@ def test_the_pace_gives_way_to_a_busy_processor_and_comes_back() -> None:
     pace = FrameRate(clock=lambda: now, cost=lambda: spent)
     assert all(pace.tick() for _ in range(10))
     assert sum(pace.tick(covered=True) for _ in range(10 * MAX_TICKS)) == 10
+    assert sum(pace.tick(is_slow=True) for _ in range(10)) == 5
     for _ in range(10):
         now, spent = now + 1.1, spent + 0.9
         pace.tick()
@@ -31,6 +32,7 @@ def test_new_garbage_goes_at_once_and_old_garbage_in_the_end(monkeypatch) -> Non
             self.me = self
 
     monkeypatch.setattr("raftviz.tui.output.frame_rate.SWEEPS", 3)
+    monkeypatch.setattr("raftviz.tui.output.frame_rate.FEW_OBJECTS", 0)
     gc.collect()
     kept = Circle()
     new, old = weakref.ref(Circle()), weakref.ref(kept)
