@@ -24,6 +24,7 @@ from raft.wire.frames import (
     ReadServed,
     ServerState,
 )
+from raftviz.explain.reads import WaitingReads
 from raftviz.model import events as ev
 from raftviz.model.journal import Journal, Transmission
 from raftviz.model.key_value import Write, write_of, writes_in
@@ -152,7 +153,13 @@ class Causes:
     crashes: dict[ServerId, int] = field(default_factory=dict)
     """The sequence number of each server's latest unexpected exit."""
     notable: set[int] = field(default_factory=set)
-    """The ids of the journal's messages, except heartbeats and the replies that changed nothing."""
+    """The ids of the journal's messages, except heartbeats and the replies that changed nothing.
+
+    Those that confirm a read are notable.
+    """
+    confirmations: dict[int, int] = field(default_factory=dict)
+    """By message id, the event that began the read which an AppendEntries or its reply confirms."""
+    _reads: WaitingReads = field(default_factory=WaitingReads)
     _instants: dict[ServerId, _Instant] = field(default_factory=dict)
     _delivered: dict[ServerId, Transmission] = field(default_factory=dict)
     """The latest message that each server received."""
@@ -180,6 +187,9 @@ class Causes:
         if len(self.events) > 2 * KEPT_CAUSES:
             del self.events[:KEPT_CAUSES]
             self.notable &= {known.flight.message_id for known in view.journal.messages}
+            for forgotten in self.confirmations.keys() - self.notable:
+                del self.confirmations[forgotten]
+        self._reads.apply(event, view)
         what = event.what
         server = event.source
         in_flight = view.journal.in_flight
@@ -187,6 +197,9 @@ class Causes:
             case ev.MessageSent(number, message):
                 cause = self._send_cause(message, event.virtual_time, view)
                 server = message.src
+                if read := self._reads.confirmed_by(message, view):
+                    self.confirmations[number] = read
+                    cause = read if kind_of(message) is MessageKind.HEARTBEAT else cause
                 self._classify(number, message, cause)
             case ev.MessageDelivered(number) | ev.MessageDropped(number):
                 cause, server = self._end(in_flight.get(number), event)
@@ -258,7 +271,10 @@ class Causes:
         if kind in (MessageKind.APPEND_OK, MessageKind.APPEND_REPLY):
             answered = self.find(cause)
             is_routine = answered is None or _is_routine_request(answered.what)
-        if not is_routine:
+            match answered and answered.what:
+                case ev.MessageSent(request) if request in self.confirmations:
+                    self.confirmations[number] = self.confirmations[request]
+        if not is_routine or number in self.confirmations:
             self.notable.add(number)
 
     def _end(self, transmission: Transmission | None, event: ev.Event) -> tuple[int, ServerId]:

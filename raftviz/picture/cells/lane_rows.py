@@ -15,21 +15,13 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from enum import Enum, auto
 from typing import NamedTuple
 
+from raftviz.picture.content.legs import Fate
 from raftviz.viewer.messages import Look
 
 SLOTS_PER_LANE = 3
 """A row is divided into slots: each lane has its own, and one on either side for the drops."""
-
-
-class Fate(Enum):
-    """What has become of a message."""
-
-    IN_FLIGHT = auto()
-    DELIVERED = auto()
-    LOST = auto()
 
 
 class LanePassage(NamedTuple):

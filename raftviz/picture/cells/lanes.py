@@ -32,16 +32,15 @@ from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.canvas import Canvas
-from raftviz.picture.cells.client_lane import Leg
 from raftviz.picture.cells.lane_rows import (
     BandRound,
     DiagramRows,
-    Fate,
     LanePassage,
     LaneStep,
     Rounds,
 )
 from raftviz.picture.cells.wires.geometry import Cell
+from raftviz.picture.content.legs import Fate, Leg
 from raftviz.style.palette import Palette
 from raftviz.style.widths import first_that_fits, width_of
 from raftviz.viewer.messages import look_of

@@ -1,10 +1,11 @@
-"""Finds the requests and replies that the sequence diagram draws on the client's lane."""
+"""Finds the requests and replies that a sequence diagram draws on a client's lane."""
 
 from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from enum import Enum, auto
 from itertools import pairwise
 
 from raft.core.messages import ServerId
@@ -16,7 +17,6 @@ from raftviz.model.operation_view import OperationView
 from raftviz.model.text.attempts import refusal_labels
 from raftviz.model.text.searches import is_in_vain
 from raftviz.model.text.values import operation_text
-from raftviz.picture.cells.lane_rows import Fate
 from raftviz.viewer.messages import COMMAND_LIMIT, Look, LookKind
 
 MAX_OPERATIONS = 50
@@ -24,6 +24,14 @@ MAX_OPERATIONS = 50
 _NO_TERM = 0
 _RELEVANT = frozenset({ev.AttemptChanged, ev.RequestSent, ev.MessageDelivered, ev.MessageDropped})
 _LOST_REQUESTS = ev.AttemptStage.REQUEST_LOST, ev.AttemptStage.UNREACHABLE
+
+
+class Fate(Enum):
+    """What has become of a message."""
+
+    IN_FLIGHT = auto()
+    DELIVERED = auto()
+    LOST = auto()
 
 
 @dataclass(slots=True)
