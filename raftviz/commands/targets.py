@@ -20,6 +20,10 @@ class CommandRefused(Exception):  # noqa: N818 (a normal result, not an error)
     """Raised if a command is refused, which changes nothing. The message says why."""
 
 
+class ConditionUnmet(CommandRefused):
+    """Raised if the condition of an ``expect`` is valid, but does not hold."""
+
+
 def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
     """Return the selected servers. Raises CommandRefused for an unknown id or a vacant role."""
     if isinstance(servers, Selector):

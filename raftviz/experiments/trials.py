@@ -24,7 +24,6 @@ from raftviz.model.events import (
     Outcome,
 )
 from raftviz.model.simulation import SIMULATION_VERSION
-from raftviz.script.execution import NOT_HELD
 
 Key = tuple[str, int]
 """The identity of a trial: the name of its series (group of trials), and its number in it."""
@@ -129,13 +128,13 @@ async def _lacks_data(lab: Lab, expectation: str) -> bool:
     command = parse(expectation)
     assert isinstance(command, Expect)
     answer = await lab.command(f"expect size([{command.condition}]) == 1")
-    return answer.text.startswith(NOT_HELD)
+    return answer.is_unmet
 
 
 async def _holds(lab: Lab, command: str, trial: str) -> bool:
     """Return whether a ``wait`` or ``expect`` succeeds. Raises LabError if it has no result."""
     answer = await lab.command(command)
-    if not answer.ok and not answer.text.startswith(NOT_HELD):
+    if not answer.ok and not answer.is_unmet:
         raise LabError(f"{trial}: {answer.text}")
     return answer.ok
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
-from raft.core.events import Role
+from raft.core.events import Role, VoteCast
 from raft.core.messages import (
     Granted,
     RequestPreVote,
@@ -19,6 +19,7 @@ from raft.core.messages import (
 )
 from raft.core.value import value
 from raft.wire.frames import JsonMessage, PeerMessage
+from raftviz.model.events import Event
 from raftviz.model.maelstrom import is_accepted, rpc_of
 from raftviz.model.quorum import voters_of
 from raftviz.model.reach import is_connected
@@ -32,7 +33,10 @@ class BallotStage(enum.Enum):
 
     OWN = enum.auto()
     ANSWERED = enum.auto()
+    LATE = enum.auto()
+    """The vote has arrived after the candidate had won."""
     REPLY_IN_FLIGHT = enum.auto()
+    REPLY_LOST = enum.auto()
     REQUEST_IN_FLIGHT = enum.auto()
     CRASHED = enum.auto()
     STOPPED = enum.auto()
@@ -57,6 +61,7 @@ class BallotState:
     """One voter's part in an election. ``outcome`` is None unless the voter's reply states it."""
 
     voter: ServerId
+    candidate: ServerId
     stage: BallotStage
     outcome: VoteOutcome | None = None
 
@@ -100,13 +105,15 @@ def _program_ballots(candidate: ServerView, view: ClusterView) -> list[BallotSta
     me = candidate.id
     seen: dict[ServerId, BallotState] = {}
     if candidate.voted_for == me:
-        seen[me] = BallotState(me, BallotStage.OWN, Granted())
+        seen[me] = BallotState(me, me, BallotStage.OWN, Granted())
     for message, has_arrived in _recent_messages(view):
         if not isinstance(message, JsonMessage) or message.term < candidate.term:
             continue
         rpc = rpc_of(message)
         if rpc is Rpc.REQUEST_VOTE and message.src == me and not has_arrived:
-            seen.setdefault(message.dst, BallotState(message.dst, BallotStage.REQUEST_IN_FLIGHT))
+            seen.setdefault(
+                message.dst, BallotState(message.dst, me, BallotStage.REQUEST_IN_FLIGHT)
+            )
         elif rpc is Rpc.REQUEST_VOTE_REPLY and message.dst == me:
             seen[message.src] = _ballot_in_reply(message, has_arrived=has_arrived)
     voters = voters_of(candidate, view)
@@ -128,11 +135,11 @@ def _ballot_in_reply(reply: JsonMessage, *, has_arrived: bool) -> BallotState:
     """Return the ballot that a program's reply to RequestVote states."""
     is_granted = is_accepted(reply)
     if is_granted is None:
-        return BallotState(reply.src, BallotStage.REPLIED)
+        return BallotState(reply.src, reply.dst, BallotStage.REPLIED)
     if not is_granted:
-        return BallotState(reply.src, BallotStage.DENIED)
+        return BallotState(reply.src, reply.dst, BallotStage.DENIED)
     stage = BallotStage.ANSWERED if has_arrived else BallotStage.REPLY_IN_FLIGHT
-    return BallotState(reply.src, stage, Granted())
+    return BallotState(reply.src, reply.dst, stage, Granted())
 
 
 def _carried_by(message: PeerMessage, candidate: ServerView) -> BallotState | None:
@@ -143,12 +150,12 @@ def _carried_by(message: PeerMessage, candidate: ServerView) -> BallotState | No
     match message:
         case RequestVote() | RequestPreVote() if (message.src, message.term) == (me, term):
             if isinstance(message, RequestPreVote) == is_pre_vote:
-                return BallotState(message.dst, BallotStage.REQUEST_IN_FLIGHT)
+                return BallotState(message.dst, me, BallotStage.REQUEST_IN_FLIGHT)
         case RequestVoteReply() if message.dst == me and message.term >= term and not is_pre_vote:
-            return BallotState(message.src, BallotStage.REPLY_IN_FLIGHT, message.outcome)
+            return BallotState(message.src, me, BallotStage.REPLY_IN_FLIGHT, message.outcome)
         case RequestPreVoteReply() if (message.dst, message.election_term) == (me, term):
             if is_pre_vote:
-                return BallotState(message.src, BallotStage.REPLY_IN_FLIGHT, message.outcome)
+                return BallotState(message.src, me, BallotStage.REPLY_IN_FLIGHT, message.outcome)
     return None
 
 
@@ -156,22 +163,29 @@ def _ballot(
     voter: ServerId, candidate: ServerView, view: ClusterView, in_flight: BallotState | None
 ) -> BallotState:
     """Return a voter's ballot: its reply if there is one, or else the reason that there is none."""
+    if voter in candidate.election.late_votes:
+        return BallotState(voter, candidate.id, BallotStage.LATE, Granted())
     if (outcome := candidate.election.votes.get(voter)) is not None:
-        return BallotState(
-            voter, BallotStage.OWN if voter == candidate.id else BallotStage.ANSWERED, outcome
-        )
+        stage = BallotStage.OWN if voter == candidate.id else BallotStage.ANSWERED
+        return BallotState(voter, candidate.id, stage, outcome)
     if in_flight is not None and in_flight.stage is not BallotStage.REQUEST_IN_FLIGHT:
         return in_flight
+    if obstacle := _obstacle(voter, candidate, view):
+        return BallotState(voter, candidate.id, obstacle)
+    stage = _stage_without_message(view.servers[voter], candidate)
+    return in_flight or BallotState(voter, candidate.id, stage)
+
+
+def _obstacle(voter: ServerId, candidate: ServerView, view: ClusterView) -> BallotStage | None:
+    """Return what keeps a voter from answering, if anything does."""
     server = view.servers.get(voter)
     if server is not None and server.process.has_stopped:
-        return BallotState(voter, BallotStage.STOPPED)
+        return BallotStage.STOPPED
     if server is None or not server.process.alive:
-        return BallotState(voter, BallotStage.CRASHED)
+        return BallotStage.CRASHED
     if server.process.paused:
-        return BallotState(voter, BallotStage.PAUSED)
-    if not is_connected(view, candidate.id, voter):
-        return BallotState(voter, BallotStage.CUT_OFF)
-    return in_flight or BallotState(voter, _stage_without_message(server, candidate))
+        return BallotStage.PAUSED
+    return None if is_connected(view, candidate.id, voter) else BallotStage.CUT_OFF
 
 
 def _stage_without_message(voter: ServerView, candidate: ServerView) -> BallotStage:
@@ -184,6 +198,34 @@ def _stage_without_message(voter: ServerView, candidate: ServerView) -> BallotSt
     if voter.disk.synced is not None and candidate.id in voter.disk.synced.replies_to:
         return BallotStage.REPLY_AWAITS_DISK
     return BallotStage.SILENT
+
+
+def ballots_cast(events: Iterable[Event], view: ClusterView) -> list[BallotState]:
+    """Return each voter's latest ballot of the current term. A grant outranks a denial."""
+    votes: dict[ServerId, VoteCast] = {}
+    for event in events:
+        if isinstance(event.what, VoteCast) and event.what.term == view.term:
+            earlier = votes.get(event.source)
+            if earlier is None or not isinstance(earlier.outcome, Granted):
+                votes[event.source] = event.what
+    return [
+        BallotState(voter, vote.candidate, _stage_of_reply(voter, vote, view), vote.outcome)
+        for voter, vote in votes.items()
+    ]
+
+
+def _stage_of_reply(voter: ServerId, vote: VoteCast, view: ClusterView) -> BallotStage:
+    """Return how far the replies that state a vote have come."""
+    candidate = view.servers.get(vote.candidate)
+    if candidate and candidate.term == vote.term and voter in candidate.election.late_votes:
+        return BallotStage.LATE
+    reply = RequestVoteReply(voter, vote.candidate, vote.term, vote.outcome)
+    copies = [sent for sent in view.journal.messages if sent.message == reply]
+    if any(sent.is_delivered for sent in copies):
+        return BallotStage.ANSWERED
+    if any(sent.ending is None for sent in copies):
+        return BallotStage.REPLY_IN_FLIGHT
+    return BallotStage.REPLY_LOST if copies else BallotStage.SILENT
 
 
 def denied_candidate(voter: ServerView) -> ServerId | None:

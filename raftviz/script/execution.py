@@ -29,8 +29,6 @@ if TYPE_CHECKING:
 
 RECHECK_SECONDS = 1.0
 """The longest time without events after which ``Expectation.is_hopeless`` is asked again."""
-NOT_HELD = "it does not hold"
-"""How a lab begins its answer to an ``expect`` whose condition is valid, but false."""
 IN_FLIGHT = Answer(True, "it is in flight")
 
 _Result = TypeVar("_Result")

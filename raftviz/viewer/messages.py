@@ -185,27 +185,29 @@ def without_no_op(message: PeerMessage, look: Look) -> Look:
 
 
 def in_plain_words(message: PeerMessage, look: Look, *, is_labelled: bool) -> Look:
-    """Return a message's look for readers who do not know the RPCs yet, as in "vote for me?".
+    """Return a message's look for readers who do not know the RPCs yet. Without words, it is a dot.
 
-    A message with a single entry shows its command. A request that has no plain label is a dot, and
-    so is every other message unless ``is_labelled``.
+    Unless ``is_labelled``, only a message with a single entry has words: its command.
     """
-    kind = kind_of(message)
-    labels: tuple[str, ...]
-    if isinstance(message, msg.AppendEntries) and len(message.entries) == 1:
-        command = printable(command_text(message.entries[0]), COMMAND_LIMIT)
-        labels = (f"copy {command}", command)
+    if look.is_request:
+        labels = plain_request_labels(message, look, is_labelled=is_labelled)
     elif not is_labelled:
-        labels = _UNLABELLED
-    elif kind in _PLAIN:
-        labels = _PLAIN[kind]
-    elif isinstance(message, msg.RequestVoteReply) and type(message.outcome) in _PLAIN_REFUSALS:
-        labels = _PLAIN_REFUSALS[type(message.outcome)]
-    elif look.kind is LookKind.REQUEST:
-        labels = _UNLABELLED
+        labels = ()
+    elif isinstance(message, msg.RequestVoteReply):
+        labels = _PLAIN_REFUSALS.get(type(message.outcome), look.brief)
     else:
         labels = look.brief
-    return replace(look, brief=labels, detailed=())
+    return replace(look, brief=labels or _UNLABELLED, detailed=())
+
+
+def plain_request_labels(request: PeerMessage, look: Look, *, is_labelled: bool) -> tuple[str, ...]:
+    """Return the forms of a request in plain words, such as "vote for me?", if it has any."""
+    if isinstance(request, msg.AppendEntries) and len(request.entries) == 1:
+        command = printable(command_text(request.entries[0]), COMMAND_LIMIT)
+        return f"copy {command}", command
+    if not is_labelled:
+        return ()
+    return look.brief if look.is_routine else _PLAIN.get(kind_of(request), ())
 
 
 def _usual(message: PeerMessage, *detailed: str) -> Look:

@@ -8,6 +8,7 @@ from raft.core.events import ConfigurationChanged
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import C_NEW, C_OLD, C_OLD_NEW, count
 from raftviz.model.view import ClusterView
+from raftviz.picture.cells.cards.notes import configuration_forms
 from raftviz.picture.cells.logs.majority_lines import majority_blocks
 from raftviz.picture.content.faces import CardStatus, faces_of
 from raftviz.picture.content.majorities import Majorities, membership_texts
@@ -69,7 +70,7 @@ def assert_a_late_viewer_knows_as_much(view):
 
 def configurations(audience):
     faces = faces_of(audience.state.view, ())
-    return [face.configuration[0] if face.configuration else None for face in faces]
+    return [configuration_forms(face)[0] or None for face in faces]
 
 
 @pytest.mark.parametrize(

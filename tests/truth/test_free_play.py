@@ -35,7 +35,7 @@ def screen_after(script, servers=3):
 @pytest.mark.parametrize("servers", [3, 4, 5])
 def test_only_the_links_of_a_slow_server_are_labelled(script, servers):
     faults = faults_of(screen_after(script, servers).view)
-    assert [fault.labels[0] for fault in faults.links] == ["slow 400 ms"] * (servers - 1)
+    assert [fault.descriptions[0] for fault in faults.links] == ["slow 400 ms"] * (servers - 1)
     assert all(3 in (fault.src, fault.dst) for fault in faults.links)
 
 

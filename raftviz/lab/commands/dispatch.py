@@ -33,7 +33,7 @@ from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.servers import ServerCommand
 from raftviz.commands.status import ShowStatus
 from raftviz.commands.syntax.reader import CommandError
-from raftviz.commands.targets import CommandRefused
+from raftviz.commands.targets import CommandRefused, ConditionUnmet
 from raftviz.commands.teach import Teach
 from raftviz.commands.time import TimeCommand
 from raftviz.lab.backends.base import ServerStartError
@@ -134,7 +134,7 @@ class Dispatcher:
                 self._stream.announce(begun, is_change=is_change(command))
             answer = Answer(True, await self._dispatch(command, from_chaos=from_chaos))
         except (CommandError, CommandRefused, ServerStartError) as error:
-            answer = Answer(False, str(error))
+            answer = Answer(False, str(error), is_unmet=isinstance(error, ConditionUnmet))
         except OSError as error:  # from the real host, such as a full disk
             answer = Answer(False, error.strerror or str(error))
         if not is_private:

@@ -16,13 +16,12 @@ from raftviz.model.text.attempts import failure_labels
 from raftviz.picture.cells.box import ROUNDED, draw_box
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.clients import Client
+from raftviz.picture.cells.results import RequestResult, result_of
 from raftviz.picture.cells.sizes import CLIENT_SIZE
 from raftviz.picture.content.emphasis import Emphasis
 from raftviz.picture.content.requests import (
     WAITING,
-    RequestResult,
     request_forms,
-    result_of,
     serial_of,
     server_of,
 )

@@ -11,6 +11,7 @@ from textual.geometry import Region
 from raftviz.model.capabilities import BUILT_IN, Capabilities
 from raftviz.picture.cells.boundary import DASH
 from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.cells.cards.notes import note_forms
 from raftviz.picture.cells.cards.parts import fault_mark, fraction_of, timer_sample
 from raftviz.picture.content.faces import CardStatus, Face
 from raftviz.style.palette import Palette
@@ -162,7 +163,7 @@ def fault_items(faces: Sequence[Face], palette: Palette) -> list[Pieces]:
     names_by_fault: dict[str, list[Piece]] = {}
     for face in faces:
         if face.faults:
-            longest, *_ = face.faults[0]
+            longest, *_ = note_forms(face.faults[0])
             names = names_by_fault.setdefault(longest, [])
             names += [(f"S{face.id}", palette.text), *fault_mark(face, palette), (" ", palette.dim)]
     return [[*names, (fault, palette.dim)] for fault, names in names_by_fault.items()]

@@ -1,5 +1,5 @@
 """What does a picture say about servers, sides, majorities, entries and requests?
 
-These modules know no canvas and no position. Where the room for a text is unknown, they
-give its *forms*: several wordings, of which a drawer takes one that fits.
+These modules know no canvas and no position. They return facts, which each drawer words.
+A text that the drawers share comes in *forms*: several wordings, of which each takes one that fits.
 """

@@ -10,6 +10,7 @@ from raftviz.model.quorum import copies_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.faces import CardStatus, Face
+from raftviz.picture.content.notes import Note, NoteKind
 from raftviz.viewer.messages import COMMAND_LIMIT
 
 
@@ -25,8 +26,8 @@ def with_acks(face: Face, view: ClusterView) -> Face:
             break  # no count commits an entry of an older term (§5.4.2)
         if is_from_client(entry):
             command = printable(command_text(entry), COMMAND_LIMIT)
-            status = "committed" if index <= leader.commit_index else "pending"
-            note = f"{command} {status}", status
+            is_pending = index > leader.commit_index
+            note = Note(NoteKind.WRITE_PENDING if is_pending else NoteKind.WRITE_COMMITTED, command)
             acks = copies_of(leader, max(index, leader.commit_index), view)
             return replace(face, acks=acks.halves, activities=(*face.activities, note))
     return face

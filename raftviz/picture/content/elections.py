@@ -9,7 +9,8 @@ from raftviz.model.quorum import voters_of, votes_of
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Tally
 from raftviz.model.view import ClusterView
-from raftviz.picture.content.faces import CardStatus, Face, Note, vote_note, winning_votes
+from raftviz.picture.content.faces import CardStatus, Face, vote_note, winning_votes
+from raftviz.picture.content.notes import Note, NoteKind
 from raftviz.viewer.screen import ScreenState
 
 
@@ -18,12 +19,12 @@ def with_election_notes(face: Face, state: ScreenState) -> Face:
     view = state.view
     server = view.servers[face.id]
     if face.status is CardStatus.LEADER and (votes := _recent_win(server, state)):
-        count = f"{votes.brief} votes", f"{len(votes.counted)} votes"
+        count = Note(NoteKind.WON, votes.brief, len(votes.counted))
         return replace(face, activities=(*face.activities, count), won_with=count)
     if state.lesson.is_guided:
         return face
     if face.status is CardStatus.CANDIDATE and (coming := _votes_in_flight(server, view)):
-        note = f"+{coming} on the way", f"+{coming} coming"
+        note = Note(NoteKind.VOTES_IN_FLIGHT, amount=coming)
         return replace(face, activities=(note, *face.activities))
     if face.status is CardStatus.FOLLOWER and server.leader is None:
         return replace(face, activities=_notes_of_voter(face, server, view))
@@ -43,7 +44,7 @@ def _notes_of_voter(face: Face, voter: ServerView, view: ClusterView) -> tuple[N
     if view.leader is not None and view.servers[view.leader].term == voter.term:
         notes = tuple(note for note in notes if note != vote_note(view.leader))
     if denied := denied_candidate(voter):
-        return *notes, (f"denied S{denied}",)
+        return *notes, Note(NoteKind.DENIED, f"S{denied}")
     return notes
 
 

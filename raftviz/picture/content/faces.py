@@ -8,18 +8,19 @@ from dataclasses import replace
 from typing import NamedTuple, assert_never
 
 from raft.core.events import ConfigurationChanged, Role, TimerKind
-from raft.core.messages import Granted, ServerId, Term
+from raft.core.messages import ServerId, Term
 from raft.core.value import value
 from raftviz.model.quorum import votes_of
 from raftviz.model.removal import is_member, removed_servers
 from raftviz.model.screen_parts import PARTS_WITH_LEASES, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.storage.text import unsynced_text
-from raftviz.model.tally import C_NEW, C_OLD_NEW, Half, Tally
+from raftviz.model.tally import C_NEW, Half, Tally
 from raftviz.model.text.faults import disk_mark
 from raftviz.model.view import ClusterView
 from raftviz.model.voter_change import VoterChange
 from raftviz.picture.content.membership import has_stepped_down, is_deposed, voter_change
+from raftviz.picture.content.notes import Note, NoteKind
 from raftviz.script.example import Example
 
 
@@ -67,16 +68,9 @@ class CardStatus(enum.Enum):
         self.label = label or f"{mark} {word}".strip()
 
 
-Note = tuple[str, ...]
-"""A remark on the edge of a card, in several forms, longest first."""
-_BREAKS_ONE_RULE = "breaks a rule", "broken"
-_BREAKS_RULES = "breaks rules", "broken"
-_FOLLOWS_FIGURE_2 = "Figure 2 only", "Figure 2"
-NOTES_ON_BROKEN_RULES = _BREAKS_ONE_RULE, _BREAKS_RULES
-_NOTES_ON_RULES = *NOTES_ON_BROKEN_RULES, _FOLLOWS_FIGURE_2
+_NOTES_ON_RULES = NoteKind.BREAKS_RULES, NoteKind.FOLLOWS_FIGURE_2
 _OMITTED_EXTENSIONS = frozenset({"forgetting-ignored", "hint-not-used"})
 """The mutants that only omit an addition to Figure 2, and so break none of its rules."""
-_SYNCING = "syncing", "fsync"
 
 
 class TermText(NamedTuple):
@@ -104,8 +98,10 @@ class Face:
     """What the server is in the middle of, the most important first."""
     is_subject: bool
     """Whether a lesson highlights the server."""
-    configuration: Note = ()
+    configuration: str = ""
     """During a change of voters, the name of the configuration that the server uses."""
+    is_excluded: bool = False
+    """Whether that configuration is the new one, and the server is not in it."""
     standing: str = ""
     """The word that replaces a follower's role during a change of members, such as ``removed``."""
     doubt: str = ""
@@ -113,13 +109,12 @@ class Face:
     shows_term: bool = True
     value: str = ""
     """The latest write that the server holds, such as ``x=1``. Only a tour's cards show one."""
-    won_with: Note = ()
+    won_with: Note | None = None
     """The votes that have just elected a leader."""
     acks: tuple[Half, ...] = ()
     """The acknowledgements that a leader has of a write, its own included; as for ``tally``."""
     pid: int = 0
     """The id of the server's process; 0 if the card shows none."""
-    voted_for: ServerId | None = None
     alias: str = ""
     """What replaces the usual name, such as an example's label."""
 
@@ -181,9 +176,9 @@ def without(face: Face, hidden: Collection[ScreenPart]) -> Face:
     has_process = face.status.body is not Body.DASHED
     if ScreenPart.ROLES in hidden and has_process:
         face = replace(face, status=CardStatus.SERVER, tally=(), activities=(), standing="")
-        face = replace(face, won_with=())
+        face = replace(face, won_with=None)
     if ScreenPart.BROKEN in hidden:
-        faults = (note for note in face.faults if note not in _NOTES_ON_RULES)
+        faults = (note for note in face.faults if note.kind not in _NOTES_ON_RULES)
         face = replace(face, faults=tuple(faults))
     has_timer = face.has_timer and ScreenPart.TIMERS not in hidden
     return replace(face, has_timer=has_timer, shows_term=ScreenPart.TERMS not in hidden)
@@ -194,9 +189,9 @@ def in_example(face: Face, example: Example) -> Face:
     if not example:
         return face
     notes = face.activities
-    if face.voted_for is not None and example.invents_votes(face.term):
-        notes = tuple(note for note in notes if note != vote_note(face.voted_for))
-    notes = tuple(tuple(map(example.relabel, note)) for note in notes)
+    if example.invents_votes(face.term):
+        notes = tuple(note for note in notes if note.kind is not NoteKind.VOTED)
+    notes = tuple(note._replace(subject=example.relabel(note.subject)) for note in notes)
     return replace(face, activities=notes, alias=example.name(face.id) if example.labels else "")
 
 
@@ -204,6 +199,7 @@ def _face(
     server: ServerView, view: ClusterView, change: VoterChange | None, is_subject: bool
 ) -> Face:
     """Return what a server's card says. ``change`` is the change of voters under way, if any."""
+    configuration = "" if change is None else change.name_of(server.configuration)
     return Face(
         id=server.id,
         term=server.term,
@@ -214,10 +210,10 @@ def _face(
         faults=tuple(_faults(server, view)),
         activities=tuple(_activities(server, view)) if server.process.alive else (),
         is_subject=is_subject,
-        configuration=() if change is None else _configuration_note(server, change),
+        configuration=configuration,
+        is_excluded=configuration == C_NEW and _excludes(server.configuration, server.id),
         standing=_standing(server, view, change),
         doubt=doubt_of(server),
-        voted_for=server.voted_for,
         pid=server.process.pid if _shows_pid(server, view) else 0,
     )
 
@@ -284,16 +280,6 @@ def _follower_status(server: ServerView) -> CardStatus:
     return CardStatus.STEPPED_DOWN if has_stepped_down(server) else CardStatus.NON_MEMBER
 
 
-def _configuration_note(server: ServerView, change: VoterChange) -> Note:
-    """Name the configuration that a server uses, and say so if the server is not in it."""
-    name = change.name_of(server.configuration)
-    if name == C_OLD_NEW:
-        return name, name.removeprefix("C_")
-    if name == C_NEW and _excludes(server.configuration, server.id):
-        return f"{name} excludes S{server.id}", name
-    return (name,) if name else ()
-
-
 def _standing(server: ServerView, view: ClusterView, change: VoterChange | None) -> str:
     """Return ``removed`` or ``deposed`` if that says more about a follower than its role does."""
     if not server.process.alive or server.role is not Role.FOLLOWER:
@@ -340,23 +326,23 @@ def _faults(server: ServerView, view: ClusterView) -> Iterator[Note]:
     if broken := _broken_note(server, view):
         yield broken
     if server.forgotten:
-        yield "lost its state", "state lost", "wiped"
+        yield Note(NoteKind.STATE_LOST)
     if unsynced := _unsynced_note(server):
         yield unsynced
     elif server.host.disk_faults is not None:
-        yield disk_mark(server.host.disk_faults), "disk fault", "disk"
+        yield Note(NoteKind.DISK_FAULT, disk_mark(server.host.disk_faults))
     if server.host.clock != 1:
-        yield f"clock ×{server.host.clock:g}", "clock"
+        yield Note(NoteKind.CLOCK, amount=server.host.clock)
 
 
-def _broken_note(server: ServerView, view: ClusterView) -> Note:
+def _broken_note(server: ServerView, view: ClusterView) -> Note | None:
     """Return a note on the rules that a server breaks. The header states those that all break."""
     broken = server.host.broken
     if not broken or all(other.host.broken == broken for other in view.servers.values()):
-        return ()
+        return None
     if follows_figure_2(server):
-        return _FOLLOWS_FIGURE_2
-    return _BREAKS_ONE_RULE if len(broken) == 1 else _BREAKS_RULES
+        return Note(NoteKind.FOLLOWS_FIGURE_2)
+    return Note(NoteKind.BREAKS_RULES, amount=len(broken))
 
 
 def follows_figure_2(server: ServerView) -> bool:
@@ -364,33 +350,32 @@ def follows_figure_2(server: ServerView) -> bool:
     return _OMITTED_EXTENSIONS.issuperset(server.host.broken)
 
 
-def _unsynced_note(server: ServerView) -> Note:
-    """Return a note on what waits for a slow disk, or what a power cut took; empty if nothing."""
+def _unsynced_note(server: ServerView) -> Note | None:
+    """Return a note on what waits for a slow disk, or what a power cut took, if anything."""
     if server.disk.synced is None:
-        return ()
+        return None
     if server.disk.lost_power and (lost := unsynced_text(server)):
-        return f"lost {lost}", "lost data", "lost"
+        return Note(NoteKind.DATA_LOST, lost)
     if not server.disk.busy_until:
-        return ()
+        return None
     if not server.is_vote_synced:
-        return "vote awaits disk", "syncing vote", *_SYNCING
+        return Note(NoteKind.SYNCING_VOTE)
     if server.disk.synced.replies_to:
-        return "reply awaits disk", "reply waits", *_SYNCING
-    if not server.is_term_synced:
-        return "term awaits disk", *_SYNCING
-    return "log awaits disk", *_SYNCING
+        return Note(NoteKind.REPLY_AWAITS_DISK)
+    return Note(NoteKind.AWAITS_DISK, "log" if server.is_term_synced else "term")
 
 
 def _activities(server: ServerView, view: ClusterView) -> Iterator[Note]:
     """Yield notes on what a live server is in the middle of, the most important first."""
     if server.transferee is not None:
-        yield f"transfer to S{server.transferee}", f"► S{server.transferee}"
+        yield Note(NoteKind.TRANSFER, f"S{server.transferee}")
     share = view.snapshot_received(server.id)
     if share is not None:
-        yield f"snapshot {share:.0%}", f"snap {share:.0%}", "snap"
+        yield Note(NoteKind.SNAPSHOT, amount=share)
     vote = None if _all_vote_twice(view) else server.voted_for
     if server.role is Role.CANDIDATE:
-        yield from refusal_notes(server)
+        if denials := len(server.election.votes) - len(server.election.granted):
+            yield Note(NoteKind.DENIALS, amount=denials)
     elif server.role is Role.FOLLOWER and server.leader is None and vote and vote != server.id:
         yield vote_note(vote)
 
@@ -402,14 +387,7 @@ def _all_vote_twice(view: ClusterView) -> bool:
 
 def vote_note(vote: ServerId) -> Note:
     """Return the note of a follower that has voted, and knows no leader yet."""
-    return f"voted for S{vote}", f"voted S{vote}", f"for S{vote}"
-
-
-def refusal_notes(candidate: ServerView) -> Iterator[Note]:
-    """Yield a note on how many votes a candidate was denied, if any."""
-    outcomes = candidate.election.votes.values()
-    if denied := sum(not isinstance(outcome, Granted) for outcome in outcomes):
-        yield f"{denied} denied", f"{denied}×"
+    return Note(NoteKind.VOTED, f"S{vote}")
 
 
 def _has_missed_removal(server: ServerView, view: ClusterView) -> bool:

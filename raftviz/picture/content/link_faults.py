@@ -11,8 +11,10 @@ from raft.core.messages import ServerId
 from raftviz.model.active_faults.links import changed_latency, normal_latency
 from raftviz.model.link_rules import (
     CLIENT,
+    CUT,
     DELAY,
     FAULTS_BY_HARM,
+    Blockage,
     LinkId,
     LinkRules,
     WireLabel,
@@ -20,33 +22,36 @@ from raftviz.model.link_rules import (
 )
 from raftviz.model.view import ClusterView, LinkView
 
-CUT_LABELS = ("× cut", "×")
-"""The forms of the label of a link that loses every message."""
-
 
 class LinkFault(NamedTuple):
     """A fault of the link from ``src`` to ``dst``, and of the way back if ``is_mutual``."""
 
     src: ServerId
     dst: ServerId
-    labels: tuple[str, ...]
-    """The forms of its label, longest first."""
-    is_blocked: bool
-    """Whether no message gets through, rather than some or all of them late."""
+    descriptions: tuple[str, ...]
+    """Ways to name it, longest first."""
+    blockage: Blockage | None
+    """What stops every message, if anything does."""
     is_mutual: bool
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether no message gets through, rather than some or all of them late."""
+        return self.blockage is not None
+
+    @property
+    def is_cut(self) -> bool:
+        return self.blockage is CUT
 
     @property
     def is_of_client(self) -> bool:
         """Whether the link joins the client and a server."""
         return CLIENT in (self.src, self.dst)
 
-    @property
-    def link_name(self) -> str:
-        """The link's servers, such as "S1–S2", or "S1►S2" for one direction."""
-        connector = "–" if self.is_mutual else "►"
-        return connector.join(
-            "client" if end == CLIENT else f"S{end}" for end in (self.src, self.dst)
-        )
+    def link_name(self, arrow: str) -> str:
+        """Return the link's servers, such as "S1–S2", or joined by ``arrow`` for one direction."""
+        ends = ("client" if end == CLIENT else f"S{end}" for end in (self.src, self.dst))
+        return ("–" if self.is_mutual else arrow).join(ends)
 
 
 class LinkFaults(NamedTuple):
@@ -90,16 +95,21 @@ def client_faults_of(view: ClusterView) -> Iterator[LinkFault]:
 def _faults_between(
     links: Mapping[LinkId, LinkView], server: ServerId, peer: ServerId, usual: LinkView
 ) -> Iterator[LinkFault]:
-    """Yield the fault of each direction of a link, or one mutual fault if their labels agree."""
+    """Yield the fault of each direction of a link, or one mutual fault if they are alike."""
     forward = links.get((server, peer), usual)
     backward = links.get((peer, server), usual)
-    forward_labels = _labels(forward, usual)
-    backward_labels = _labels(backward, usual)
-    is_mutual = forward_labels == backward_labels
-    if forward_labels:
-        yield LinkFault(server, peer, forward_labels, forward.blocked, is_mutual)
-    if backward_labels and not is_mutual:
-        yield LinkFault(peer, server, backward_labels, backward.blocked, is_mutual)
+    of_forward = _descriptions(forward, usual)
+    of_backward = _descriptions(backward, usual)
+    is_mutual = of_forward == of_backward
+    if of_forward:
+        yield LinkFault(server, peer, of_forward, _blockage(forward), is_mutual)
+    if of_backward and not is_mutual:
+        yield LinkFault(peer, server, of_backward, _blockage(backward), is_mutual)
+
+
+def _blockage(link: LinkView) -> Blockage | None:
+    """Return what stops every message. A link that loses them all counts as cut."""
+    return blockage_of(link) or (CUT if link.blocked else None)
 
 
 def _general_faults(usual: LinkView) -> tuple[str, ...]:
@@ -108,25 +118,22 @@ def _general_faults(usual: LinkView) -> tuple[str, ...]:
     return tuple(difference.description for difference in _all_differences(usual, healthy))
 
 
-def _labels(link: LinkView, usual: LinkView) -> tuple[str, ...]:
-    """Return the forms of a link's label, longest first; none if it has no fault.
+def _descriptions(link: LinkView, usual: LinkView) -> tuple[str, ...]:
+    """Return ways to name a link's fault, longest first; none if it has no fault.
 
     A fault is a blockage, or any difference from the ``usual`` rules.
     """
-    if blockage := blockage_of(link):
-        sign = "■" if blockage.drops is None else "×"
-        return f"{sign} {blockage.label(link)}", sign
-    if link.blocked:
-        return CUT_LABELS
+    if blockage := _blockage(link):
+        return (blockage.label(link),)
     if link == usual:
         return ()
     differences = list(_all_differences(link, usual))
     if not differences:
-        return "own rules", "rules", "!"
+        return "own rules", "rules"
     first, *others = differences
     complete = ", ".join(difference.description for difference in differences)
     shortened = f"{first.description} …" if others else first.description
-    return complete, shortened, first.word, "!"
+    return complete, shortened, first.word
 
 
 def _all_differences(link: LinkView, usual: LinkRules) -> Iterator[WireLabel]:

@@ -29,6 +29,8 @@ class Majorities(NamedTuple):
     action: str
     object: str
     tally: Tally
+    is_of_configuration: bool = False
+    """Whether the counted entry is the deciding configuration itself, which the heading names."""
 
     @property
     def heading(self) -> str:
@@ -137,12 +139,14 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Majorities | None:
     index = _deciding_index(leader)
     action = f"S{leader.id} counts copies"
     entry = _name_of_entry(index, own)
-    return Majorities(leader, action, f"of {entry}", copies_of(leader, index, view))
+    copies = copies_of(leader, index, view)
+    return Majorities(leader, action, f"of {entry}", copies, is_of_configuration=index == own.index)
 
 
 def _committed(leader: ServerView, commit: Commit) -> Majorities:
     entry = _name_of_entry(commit.index, commit.configuration)
-    return Majorities(leader, f"S{leader.id} committed", entry, commit.tally)
+    is_of_configuration = commit.index == commit.configuration.index
+    return Majorities(leader, f"S{leader.id} committed", entry, commit.tally, is_of_configuration)
 
 
 def _name_of_entry(index: int, configuration: ConfigurationChanged) -> str:

@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from string import ascii_uppercase
-from typing import NamedTuple, assert_never
 
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.model.attempt_view import AttemptView
-from raftviz.model.events import AttemptStage, OperationKind, Outcome
+from raftviz.model.events import AttemptStage, OperationKind
 from raftviz.model.operation_view import OperationView
-from raftviz.model.text.attempts import failure_labels
 from raftviz.model.text.values import operation_text, value_text
 from raftviz.model.view import ClusterView
-from raftviz.picture.content.emphasis import Emphasis
 from raftviz.viewer.partition import Division
 
 WAITING = "waiting…"
@@ -22,14 +19,6 @@ LONGEST_TEXT = 80
 """The most characters of a request to the user's own state machine, or of its answer."""
 LONGEST_VALUE = 40
 """The most characters of a key or a value that are shown. No box is wider."""
-
-
-class RequestResult(NamedTuple):
-    """The text of a request's result."""
-
-    forms: tuple[str, ...]
-    """Longest first."""
-    emphasis: Emphasis
 
 
 def current_operations(view: ClusterView, division: Division) -> Sequence[OperationView]:
@@ -102,61 +91,35 @@ def request_forms(operation: OperationView) -> tuple[str, ...]:
     return text, f"{verb} {printable(operation.key, LONGEST_VALUE)}"
 
 
-def result_of(operation: OperationView, *, lacks_write: bool, gives_reason: bool) -> RequestResult:
-    """Return a request's result, or the wait for it.
-
-    A read ``lacks_write`` if its answer misses an acknowledged write. With ``gives_reason``, the
-    result of a failed request says why it failed.
-    """
-    reasons = failure_labels(operation) if gives_reason else ()
-    match operation.outcome:
-        case None:
-            return _waiting(operation)
-        case Outcome.FAILED:
-            signed = (f"× {reason}" for reason in reasons)
-            return RequestResult((*signed, *reasons, "× failed", "failed", "×"), Emphasis.BAD)
-        case Outcome.UNKNOWN:
-            explained = (f"unknown: {reason}" for reason in reasons)
-            forms = (*explained, "? outcome unknown", "? unknown", "unknown", "?")
-            return RequestResult(forms, Emphasis.WARNING)
-        case Outcome.OK if lacks_write:
-            return RequestResult(_lacking_write(operation), Emphasis.WARNING)
-        case Outcome.OK:
-            return RequestResult(_success(operation), Emphasis.GOOD)
-        case _:
-            assert_never(operation.outcome)
-
-
-def _waiting(operation: OperationView) -> RequestResult:
-    """Return what the client has heard of a pending request."""
+def waiting_forms(operation: OperationView) -> tuple[str, ...]:
+    """Return the forms of what the client has heard of a pending request, longest first."""
     plain = (WAITING, "waiting", "…")
     attempt = operation.attempt
     if attempt is None:
-        return RequestResult(plain, Emphasis.PLAIN)
+        return plain
     if attempt.stage is AttemptStage.REDIRECTED:
-        return RequestResult(("not leader", "refused", "…"), Emphasis.PLAIN)
+        return "not leader", "refused", "…"
     if operation.retries:
-        return RequestResult(("retrying…", "retry…", "…"), Emphasis.PLAIN)
+        return "retrying…", "retry…", "…"
     if redirect := followed_redirect(operation):
-        by_server = f"redirected by S{redirect.server}"
-        return RequestResult((by_server, f"via S{redirect.server}", "…"), Emphasis.PLAIN)
-    return RequestResult(plain, Emphasis.PLAIN)
+        return f"redirected by S{redirect.server}", f"via S{redirect.server}", "…"
+    return plain
 
 
-def _success(operation: OperationView) -> tuple[str, ...]:
+def answer_forms(operation: OperationView) -> tuple[str, ...]:
     """Return the forms of a successful operation's result, longest first."""
     if operation.kind.is_text:
-        return (f"✓ {value_text(operation.answer, LONGEST_TEXT)}",)
+        return (value_text(operation.answer, LONGEST_TEXT),)
     if operation.kind is not OperationKind.GET:
-        return ("✓ OK",)
+        return ("OK",)
     if not operation.found:
-        return "✓ not found", "✓ none"
+        return "not found", "none"
     key = printable(operation.key, LONGEST_VALUE)
     answer = printable(operation.answer, LONGEST_VALUE)
-    return f"✓ {key}={answer}", f"✓ {answer}"
+    return f"{key}={answer}", answer
 
 
-def _lacking_write(read: OperationView) -> tuple[str, ...]:
+def outdated_answer_forms(read: OperationView) -> tuple[str, ...]:
     """Return the forms of an answer that lacks an acknowledged write, longest first.
 
     They name no cause: the server may lag behind, or the write may be lost.

@@ -72,13 +72,13 @@ class Side:
         brief = "+".join(f"{half.have}/{half.size}" for half in self.tally.halves)
         mark = "✓" if self.is_majority else "×"
         if self.tally.is_joint:
-            return *explained, self.label, self._joint_verdict, f"{mark} {brief}"
+            return *explained, self.label, self.joint_verdict, f"{mark} {brief}"
         forms = [*explained, self.label, f"{self._verdict} {brief}"]
         named = [f"{self.configuration_name}: {form}" for form in forms if self.configuration_name]
         return *named, *forms, f"{mark} {brief}"
 
     @property
-    def _joint_verdict(self) -> str:
+    def joint_verdict(self) -> str:
         """Which of two majorities the side lacks, such as "no C_old majority"."""
         lacking = self.tally.lacking_half
         if lacking is None:

@@ -17,9 +17,10 @@ from raftviz.picture.describer.links import faulty_links, partition_in
 from raftviz.picture.describer.logs import DescribedLogs
 from raftviz.picture.describer.majorities import tally_of_majorities
 from raftviz.picture.describer.messages import arrow_of, telling_flights
+from raftviz.picture.describer.notes import server_notes
 from raftviz.picture.describer.repairs import repairs_in
 from raftviz.picture.describer.requests import requests_in
-from raftviz.picture.describer.servers import activity_notes, card_of, fault_notes, overwrite_notes
+from raftviz.picture.describer.servers import activity_notes, card_of, overwrite_notes
 from raftviz.picture.describer.votes import count_of_votes, votes_in
 from raftviz.picture.describer.window import is_settled
 from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer, NoteTone
@@ -103,10 +104,11 @@ class _Describer:
         focus = self._focus
         server = focus.view.servers[face.id]
         has_log = focus.may_show(ScreenPart.LOGS) and not server.is_guessed
+        faults = server_notes(face.faults, NoteTone.BAD)
         return replace(
             card_of(face, focus),
             log=self._logs.log_of(server) if has_log else None,
-            notes=(*fault_notes(face), *self._notes(face), *overwrite_notes(server, focus)),
+            notes=(*faults, *self._notes(face), *overwrite_notes(server, focus)),
         )
 
     def _notes(self, face: Face) -> Iterator[DiagramNote]:

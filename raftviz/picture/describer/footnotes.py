@@ -10,10 +10,11 @@ from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import metadata_texts, progress_text, session_name, snapshot_names
 from raftviz.picture.content.entries import SKIPPED
-from raftviz.picture.content.faces import NOTES_ON_BROKEN_RULES, Face, follows_figure_2
+from raftviz.picture.content.faces import Face, follows_figure_2
 from raftviz.picture.content.header import HeaderFacts, wording_of
 from raftviz.picture.content.machines import owners_of, shows_machines
 from raftviz.picture.content.membership import voter_change
+from raftviz.picture.content.notes import NoteKind
 from raftviz.picture.content.remarks import CommitStatus, remark_on
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.logs import UNSYNCED, shows_covered_entries
@@ -46,8 +47,9 @@ def notes_on_rule_breakers(faces: Iterable[Face]) -> Iterator[DiagramNote]:
     """Yield who breaks rules. In a row, the words would seem to be about the server's client."""
     for face in faces:
         for note in face.faults:
-            if note in NOTES_ON_BROKEN_RULES:
-                yield DiagramNote(f"{face.name} {note[0]}", NoteTone.BAD)
+            if note.kind is NoteKind.BREAKS_RULES:
+                rules = "a rule" if note.amount == 1 else "rules"
+                yield DiagramNote(f"{face.name} breaks {rules}", NoteTone.BAD)
 
 
 def notes_on_voters(focus: Focus) -> Iterator[DiagramNote]:

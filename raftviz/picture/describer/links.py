@@ -11,7 +11,6 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.picture.content.link_faults import LinkFault, client_faults_of, faults_of
 from raftviz.picture.content.sides import Side, sides_of
 from raftviz.picture.describer.focus import Focus
-from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import (
     ArrowHeads,
     DiagramArrow,
@@ -55,7 +54,8 @@ def _runs(side: Side, focus: Focus) -> bool:
 
 def _label(side: Side) -> DiagramNote:
     """Return a side's longest label or, since two counts need a tally's room, a joint verdict."""
-    text = side.labels[-2] if side.tally.is_joint else side.labels[0]
+    is_joint = side.tally.is_joint and not side.is_deadlocked
+    text = side.joint_verdict if is_joint else side.labels[0]
     return DiagramNote(text, NoteTone.GOOD if side.is_majority else NoteTone.BAD)
 
 
@@ -67,13 +67,13 @@ def faulty_links(focus: Focus, *, has_messages: bool) -> FaultyLinks:
     side_of = {server: group for group in groups_of(focus.view) for server in group}
     within_sides = [fault for fault in faults.links if side_of[fault.src] == side_of[fault.dst]]
     degree = Counter(end for fault in within_sides for end in (fault.src, fault.dst))
-    uses = Counter(fault.labels[0] for fault in within_sides)
+    uses = Counter(fault.descriptions[0] for fault in within_sides)
     taken = set()
     arrows = []
     listed = list(client_faults_of(focus.view))
     for fault in within_sides:
         pair = frozenset((fault.src, fault.dst))
-        label = fault.labels[0]
+        label = fault.descriptions[0]
         is_repetitive = uses[label] > MAX_ALIKE and len(label) > SHORT_LABEL
         if has_messages or pair in taken or is_repetitive or len(within_sides) > MAX_ARROWS:
             listed.append(fault)
@@ -85,7 +85,7 @@ def faulty_links(focus: Focus, *, has_messages: bool) -> FaultyLinks:
 
 
 def _note(fault: LinkFault) -> DiagramNote:
-    return note_of(fault.labels[0], NoteTone.WARNING)
+    return DiagramNote(fault.descriptions[0], NoteTone.NO if fault.is_blocked else NoteTone.WARNING)
 
 
 def _arrow(fault: LinkFault, *, is_from_hub: bool) -> DiagramArrow:
@@ -98,8 +98,8 @@ def _footnotes(faults: Sequence[LinkFault], focus: Focus) -> list[DiagramNote]:
     """Return a note for each kind of fault, such as ``links S1 → S2, S3–S4: cut``."""
     links_by_note = defaultdict(list)
     for fault in faults:
-        name = focus.state.lesson.example.relabel(fault.link_name)
-        links_by_note[_note(fault)].append(name.replace("►", " → "))
+        name = focus.state.lesson.example.relabel(fault.link_name(" → "))
+        links_by_note[_note(fault)].append(name)
     footnotes = []
     for note, links in links_by_note.items():
         footnotes.append(DiagramNote(f"{_list_of(links)}: {note.text}", note.tone))

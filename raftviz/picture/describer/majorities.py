@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftviz.model.tally import C_NEW, Half
+from raftviz.model.tally import Half
 from raftviz.picture.content.majorities import Majorities, name_of_half
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.notes import verdict_note
@@ -12,7 +12,7 @@ from raftviz.picture.figure.diagram import DiagramMajority, DiagramTally, Diagra
 def tally_of_majorities(majorities: Majorities, focus: Focus) -> DiagramTally:
     """Return what a server counts, with a line for each configuration."""
     tally = majorities.tally
-    is_named_in_heading = not tally.is_joint and majorities.heading.endswith(C_NEW)
+    is_named_in_heading = not tally.is_joint and majorities.is_of_configuration
 
     def majority_of(half: Half) -> DiagramMajority:
         voters = tuple(

@@ -8,14 +8,12 @@ from raft.core import messages as msg
 from raft.core.events import Role
 from raftviz.model.journal import Flight
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
-from raftviz.model.snapshots import snapshot_in
 from raftviz.model.text.messages import MessageKind, kind_of
-from raftviz.model.text.snapshots import state_wordings
-from raftviz.picture.content.marks.appends import heartbeat_labels, is_repeat, reply_mark
+from raftviz.picture.content.marks.appends import is_repeat
 from raftviz.picture.describer.focus import Focus
-from raftviz.picture.describer.notes import note_of
+from raftviz.picture.describer.message_labels import label_of
 from raftviz.picture.figure.diagram import ArrowHeads, DiagramArrow, DiagramNote
-from raftviz.viewer.messages import Look, LookKind, in_plain_words
+from raftviz.viewer.messages import Look, LookKind
 
 MAX_HUBS = 2
 """The most servers whose unnamed RPCs are drawn. Those of more would be a tangle."""
@@ -131,7 +129,7 @@ def arrow_of(flight: Flight, focus: Focus, *, has_logs: bool) -> DiagramArrow:
     look = _look(flight, focus)
     colour = flight.message.term
     if look.is_request:
-        label = _label(flight, focus)
+        label = label_of(flight, look, focus)
         if has_logs and _only_fills_empty_slots(flight, focus):  # dashed boxes show its entries
             label = DiagramNote(label.short or label.text, label.tone)
         return DiagramArrow(flight.src, flight.dst, ArrowHeads.TO_PEER, label, colour)
@@ -139,7 +137,9 @@ def arrow_of(flight: Flight, focus: Focus, *, has_logs: bool) -> DiagramArrow:
     if is_exchange and not (flight.held or focus.has_mark(LogMark.REPLIES)):
         label = DiagramNote("heartbeat" if focus.may_show(ScreenPart.ROLES) else "")
         return DiagramArrow(flight.dst, flight.src, ArrowHeads.TO_PEER, label, colour)
-    return DiagramArrow(flight.dst, flight.src, ArrowHeads.TO_HUB, _label(flight, focus), colour)
+    return DiagramArrow(
+        flight.dst, flight.src, ArrowHeads.TO_HUB, label_of(flight, look, focus), colour
+    )
 
 
 def _only_fills_empty_slots(flight: Flight, focus: Focus) -> bool:
@@ -149,40 +149,3 @@ def _only_fills_empty_slots(flight: Flight, focus: Focus) -> bool:
         return False
     is_current = request.term == focus.view.term
     return is_current and request.prev_log_index >= focus.view.servers[flight.dst].log.last_index
-
-
-def _label(flight: Flight, focus: Focus) -> DiagramNote:
-    look = _look(flight, focus)
-    if focus.may_show(ScreenPart.RPCS):
-        text, short = _technical_label(flight, look, focus), _short_label(flight, look, focus)
-    else:
-        look = in_plain_words(flight.message, look, is_labelled=focus.may_show(ScreenPart.ROLES))
-        text = short = look.name.strip("●")  # an arrow stands for the terminal's dot
-    held = ", delayed" if flight.held else ""
-    return note_of(focus.state.lesson.example.relabel(text) + held, short=short + held)
-
-
-def _short_label(flight: Flight, look: Look, focus: Focus) -> str:
-    """Return an RPC's name. The outcome of a consistency check keeps its index."""
-    if not isinstance(flight.message, msg.AppendEntriesReply) or look.is_routine:
-        return look.name
-    return reply_mark(flight.message, focus.view.servers[flight.dst]).placed(look.name)
-
-
-def _technical_label(flight: Flight, look: Look, focus: Focus) -> str:
-    """Return an RPC's name with its details, and with its term if that is not the usual one."""
-    view = focus.view
-    message = flight.message
-    sender, receiver = view.servers[flight.src], view.servers[flight.dst]
-    is_reply = isinstance(message, msg.AppendEntriesReply)
-    text = _short_label(flight, look, focus) if is_reply else look.labels[0]
-    is_outdated = message.term < max(sender.term, receiver.term)
-    if isinstance(message, msg.InstallSnapshot):
-        snapshot = snapshot_in(message, view).unless_hidden(focus.state.lesson.hidden)
-        text = ": ".join([text, *state_wordings(snapshot.state)[:1]])
-    elif isinstance(message, msg.AppendEntries) and not (message.entries or is_outdated):
-        text = heartbeat_labels(message, receiver)[0]
-    deposes = not look.is_request and message.term > receiver.term and receiver.role is Role.LEADER
-    if (is_outdated or deposes) and focus.may_show(ScreenPart.TERMS):
-        return f"{text} (term {message.term})"
-    return text

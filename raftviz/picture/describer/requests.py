@@ -10,19 +10,20 @@ from raftviz.model.events import Outcome
 from raftviz.model.groups import groups_of
 from raftviz.model.operation_view import OperationView
 from raftviz.model.screen_parts import FigureMark
-from raftviz.model.text.attempts import refusal_labels
+from raftviz.model.text.attempts import failure_labels, refusal_labels
 from raftviz.model.text.snapshots import serial_text
 from raftviz.picture.content.requests import (
+    answer_forms,
     client_letter,
     current_operations,
+    outdated_answer_forms,
     request_forms,
-    result_of,
     rivals_of,
     serial_of,
     server_of,
+    waiting_forms,
 )
 from raftviz.picture.describer.focus import Focus
-from raftviz.picture.describer.notes import note_of
 from raftviz.picture.figure.diagram import DiagramNote, DiagramRequest, NoteTone
 from raftviz.viewer.partition import Division
 
@@ -84,16 +85,16 @@ def _server(operation: OperationView) -> ServerId:
 
 
 def _result(operation: OperationView, focus: Focus) -> DiagramNote:
-    is_stale = missed_write(operation, focus.view) is not None
-    text = result_of(operation, lacks_write=is_stale, gives_reason=True).forms[0]
     if operation.outcome is None:
-        return _progress(operation, focus) or DiagramNote(text, NoteTone.DIM)
+        return _progress(operation, focus) or DiagramNote(waiting_forms(operation)[0], NoteTone.DIM)
     if operation.outcome is Outcome.UNKNOWN:
         return DiagramNote("outcome unknown", NoteTone.WARNING)
-    if is_stale:
+    if operation.outcome is Outcome.FAILED:
+        return DiagramNote(next(iter(failure_labels(operation)), "failed"), NoteTone.NO)
+    if missed_write(operation, focus.view) is not None:
         when = "earlier: " if _has_moved_on(operation, focus) else ""
-        return DiagramNote(when + text, NoteTone.WARNING)
-    return note_of(text)
+        return DiagramNote(when + outdated_answer_forms(operation)[0], NoteTone.WARNING)
+    return DiagramNote(answer_forms(operation)[0], NoteTone.YES)
 
 
 def _progress(operation: OperationView, focus: Focus) -> DiagramNote | None:

@@ -10,20 +10,13 @@ from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.snapshots import state_wordings
-from raftviz.picture.content.faces import (
-    NOTES_ON_BROKEN_RULES,
-    Body,
-    CardStatus,
-    Face,
-    lease_left,
-    refusal_notes,
-    time_left,
-    vote_note,
-)
+from raftviz.picture.content.faces import Body, CardStatus, Face, lease_left, time_left
 from raftviz.picture.content.machines import latest_write, shows_machines, word_for_state
-from raftviz.picture.content.marks.overwrites import OVERWRITTEN, overwrite_marks
+from raftviz.picture.content.marks.overwrites import loss_of
+from raftviz.picture.content.notes import NoteKind
 from raftviz.picture.content.sides import is_stale
 from raftviz.picture.describer.focus import Focus
+from raftviz.picture.describer.notes import server_notes
 from raftviz.picture.describer.votes import shows_own_vote
 from raftviz.picture.figure.diagram import DiagramNote, DiagramServer, NoteTone, ServerLook
 from raftviz.style.widths import fit_or_clip
@@ -51,14 +44,13 @@ def card_of(face: Face, focus: Focus) -> DiagramServer:
     is_follower = server.role is Role.FOLLOWER
     is_term_invented = is_follower and focus.state.lesson.example.invents_votes(face.term)
     has_timer = face.has_timer and focus.has_mark(FigureMark.TIMERS)
-    names_configuration = face.configuration and focus.has_mark(FigureMark.CONFIGURATIONS)
     return DiagramServer(
         name=f"{label} {face.name}" if label else face.name,
         look=ServerLook.FOLLOWER if _is_left_over(face, focus) else _LOOKS[face.status.body],
         colour=face.term,
         role=f"paused {role}".rstrip() if face.is_paused else role,
         term="" if is_term_invented else face.terms.long,
-        configuration=face.configuration[0].split()[0] if names_configuration else "",
+        configuration=face.configuration if focus.has_mark(FigureMark.CONFIGURATIONS) else "",
         timer=time_left(server, focus.state.virtual) if has_timer else None,
         is_subject=face.is_subject and len(focus.subject.servers) <= MAX_SUBJECTS,
         values=_numbers(server, focus) | _contents(server, focus),
@@ -119,23 +111,16 @@ def _contents(server: ServerView, focus: Focus) -> dict[str, str]:
     return {"state": word or fit_or_clip(state_wordings(server.machine.kv), MAX_STATE)}
 
 
-def fault_notes(face: Face) -> Iterator[DiagramNote]:
-    """Return what is wrong with a server. A footnote says if it breaks a rule."""
-    faults = (note for note in face.faults if note not in NOTES_ON_BROKEN_RULES)
-    return (DiagramNote(text, NoteTone.BAD) for text, *_ in faults)
-
-
 def activity_notes(face: Face, focus: Focus, *, with_votes: bool) -> Iterator[DiagramNote]:
     """Yield what a server is in the middle of, and how long a leader's lease lasts."""
     server = focus.view.servers[face.id]
     state = focus.state
-    shows_denials = with_votes and focus.has_mark(FigureMark.VOTES)
-    shows_vote = with_votes and shows_own_vote(server, focus)
-    omitted = [] if shows_denials else list(refusal_notes(server))
-    if face.voted_for is not None and not shows_vote:
-        omitted.append(vote_note(face.voted_for))
-    omitted_texts = [state.lesson.example.relabel(text) for text, *_ in omitted]
-    yield from (DiagramNote(text) for text, *_ in face.activities if text not in omitted_texts)
+    omitted = set()
+    if not (with_votes and focus.has_mark(FigureMark.VOTES)):
+        omitted.add(NoteKind.DENIALS)
+    if not (with_votes and shows_own_vote(server, focus)):
+        omitted.add(NoteKind.VOTED)
+    yield from server_notes(note for note in face.activities if note.kind not in omitted)
     lease = lease_left(server, state.virtual, state.lesson.hidden)
     if lease and face.status is CardStatus.LEADER and focus.has_mark(FigureMark.LEASES):
         yield DiagramNote(f"lease {duration_text(lease)}")
@@ -148,7 +133,6 @@ def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
     truncations = (each for each in focus.news if isinstance(each.what, EntriesTruncated))
     if focus.state.lesson.in_walkthrough and all(each.source != server.id for each in truncations):
         return  # an earlier page has shown them
-    for mark in overwrite_marks(focus.state, server, is_busy=False, is_brief=True):
-        text = mark.wordings[0]
-        short = mark.placed(OVERWRITTEN) if text == OVERWRITTEN else text
-        yield DiagramNote(mark.placed(text), NoteTone.BAD, short)
+    if loss := loss_of(focus.state, server, is_busy=False):
+        what = f"{loss.names[0]} " if loss.names else ""
+        yield DiagramNote(f"{what}overwritten {loss.preposition} {loss.first_index}", NoteTone.BAD)

@@ -6,22 +6,27 @@ votes come from its events.
 
 from __future__ import annotations
 
-from raft.core.events import Role, VoteCast
+from raft.core.events import Role
 from raft.core.messages import AlreadyVoted, Granted, LogBehind, ServerId, StaleTerm, VoteOutcome
+from raftviz.explain.ballots import BallotStage, BallotState, ballots_cast
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Half
 from raftviz.model.text.denials import short_denial
 from raftviz.model.view import ClusterView
-from raftviz.picture.content.emphasis import Emphasis
-from raftviz.picture.content.faces import Face, winning_votes
+from raftviz.picture.content.faces import Face, tally_of, winning_votes
 from raftviz.picture.content.majorities import name_of_half
-from raftviz.picture.content.marks.votes import vote_marks
+from raftviz.picture.content.marks.votes import named_ballots
 from raftviz.picture.describer.focus import Focus, has_working_leader
-from raftviz.picture.describer.notes import note_of, verdict_note
+from raftviz.picture.describer.notes import verdict_note
 from raftviz.picture.figure.diagram import DiagramNote
 
 Votes = dict[ServerId, DiagramNote]
+_UNCOUNTED = {
+    BallotStage.LATE: " (late)",
+    BallotStage.REPLY_IN_FLIGHT: " (in flight)",
+    BallotStage.REPLY_LOST: " (reply lost)",
+}
 
 
 def votes_in(focus: Focus) -> Votes:
@@ -30,16 +35,15 @@ def votes_in(focus: Focus) -> Votes:
         return {}
     if focus.state.lesson.example.invents_votes(focus.view.term):
         return {}
-    named = vote_marks(focus.state)
-    answered = {
-        voter: note_of(
-            mark.wordings[0], short=mark.wordings[1] if mark.emphasis is Emphasis.BAD else ""
-        )
-        for voter, mark in named.items()
-        if mark.emphasis in (Emphasis.GOOD, Emphasis.BAD)
-    }
+    named = named_ballots(focus.state).values()
     if not (named or focus.has_mark(FigureMark.VOTES, LogMark.VOTED_FOR)):
         return {}
+    answered = {}
+    for ballot in named:
+        is_pre_vote = focus.view.servers[ballot.candidate].role is Role.PRE_CANDIDATE
+        if ballot.outcome is not None:
+            grant = "would vote" if is_pre_vote else "voted"
+            answered[ballot.voter] = _vote_note(ballot, focus, grant)
     return answered | _votes_cast(focus)
 
 
@@ -69,21 +73,13 @@ def _count_in(half: Half, *, is_joint: bool) -> str:
 
 
 def _votes_cast(focus: Focus) -> Votes:
-    """Return the votes of the latest term that are news. A grant outranks a denial."""
+    """Return the followers' votes that are news."""
     view = focus.view
     if _is_settled(view):
         return {}
-    votes: dict[ServerId, VoteCast] = {}
-    for event in focus.news:
-        if isinstance(event.what, VoteCast) and event.what.term == view.term:
-            earlier = votes.get(event.source)
-            if earlier is None or not isinstance(earlier.outcome, Granted):
-                votes[event.source] = event.what
-    return {
-        voter: _vote_note(voter, vote, focus)
-        for voter, vote in votes.items()
-        if voter in view.servers and view.servers[voter].role is Role.FOLLOWER
-    }
+    followers = {server.id for server in view.servers.values() if server.role is Role.FOLLOWER}
+    ballots = (ballot for ballot in ballots_cast(focus.news, view) if ballot.voter in followers)
+    return {ballot.voter: _vote_note(ballot, focus) for ballot in ballots}
 
 
 def _is_settled(view: ClusterView) -> bool:
@@ -92,17 +88,21 @@ def _is_settled(view: ClusterView) -> bool:
     return is_unanimous and has_working_leader(view)
 
 
-def _vote_note(voter: ServerId, vote: VoteCast, focus: Focus) -> DiagramNote:
-    """Return a vote. One that the winner's count lacks says so, or the figure would not add up."""
-    candidate = focus.name(vote.candidate)
-    if isinstance(vote.outcome, Granted):
-        winner = focus.view.servers.get(vote.candidate)
-        won = winner and winning_votes(winner, focus.view)
-        late = " (late)" if won and voter in won.voters and voter not in won.counted else ""
-        return verdict_note(f"voted for {candidate}{late}", is_success=True)
-    reason = focus.state.lesson.example.relabel(_reason_for(vote.outcome, voter))
-    denial = f"denied {candidate}"
-    return verdict_note(f"{denial}: {reason}", is_success=False, short=denial)
+def _vote_note(ballot: BallotState, focus: Focus, grant: str = "voted") -> DiagramNote:
+    """Return a vote. One that its candidate's count lacks says why, so that the figure adds up."""
+    assert ballot.outcome is not None
+    name = focus.name(ballot.candidate)
+    if not isinstance(ballot.outcome, Granted):
+        reason = focus.state.lesson.example.relabel(_reason_for(ballot.outcome, ballot.voter))
+        return verdict_note(f"denied {name}: {reason}", is_success=False, short=f"denied {name}")
+    candidate = focus.view.servers.get(ballot.candidate)
+    has_count = candidate is not None and _shows_count(candidate, focus.view)
+    fate = _UNCOUNTED.get(ballot.stage, "") if has_count else ""
+    return verdict_note(f"{grant} for {name}{fate}", is_success=True)
+
+
+def _shows_count(candidate: ServerView, view: ClusterView) -> bool:
+    return bool(tally_of(candidate, view) or winning_votes(candidate, view))
 
 
 def _reason_for(denial: VoteOutcome, voter: ServerId) -> str:

@@ -25,7 +25,7 @@ from raftviz.model.link_rules import (
     RandomFault,
 )
 from raftviz.picture.cells.seats import seating
-from raftviz.picture.cells.wires.faults import faults_on_wires
+from raftviz.picture.cells.wires.faults import fault_labels, faults_on_wires
 from raftviz.picture.cells.wires.routes import wiring
 from tests.raftviz.diagnosis.stall_runs import watch
 
@@ -62,7 +62,7 @@ def check_link_fault(viewer, fault, ends):
     drawn = faults_on_wires(view, wiring(seating(groups_of(view), 77, 25))).links
     [wire] = [wire for wire in drawn if (wire.src, wire.dst) == ends]
     [label] = fault.wire_labels(rules, view.usual_link)
-    assert label.description in wire.labels[0]
+    assert label.description in fault_labels(wire)[0]
     assert fault.summary(rules) in last_answer(viewer)
     name = "S{} → S{}".format(*ends)
     assert f"{name}: {fault.label(rules)}" in [active.text for active in active_faults(view)]

@@ -6,6 +6,7 @@ from textual.geometry import Region
 
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.cards import parts
+from raftviz.picture.cells.cards.notes import note_forms
 from raftviz.picture.cells.cards.parts import PAUSE_MARK, CardStyles, Timer, name_within
 from raftviz.picture.content.faces import Face
 from raftviz.style.palette import Palette
@@ -70,7 +71,7 @@ def _sign_and_note(face: Face, styles: CardStyles, palette: Palette, card_width:
 def _role_or_tally(face: Face, styles: CardStyles, card_width: int) -> Pieces:
     """Return the second row of a card: the sign and the count, if any, or else the role."""
     if face.won_with and not face.acks:
-        forms = [f" {face.status.sign} {form}" for form in face.won_with]
+        forms = [f" {face.status.sign} {form}" for form in note_forms(face.won_with)]
         return [(fit_or_clip(forms, card_width), styles.role)]
     if not face.count:
         return [(f" {parts.role_text(face, card_width - _PADDING)}", styles.role)]

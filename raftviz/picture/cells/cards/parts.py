@@ -14,6 +14,7 @@ from raftviz.model.tally import Half
 from raftviz.model.text.nouns import plural
 from raftviz.picture.cells.box import DASHED, FILLED, HEAVY, ROUNDED, draw_box
 from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.cells.cards.notes import configuration_forms, note_forms
 from raftviz.picture.content.faces import Body, CardStatus, Face
 from raftviz.style.palette import Palette, TermColours, mix
 from raftviz.style.widths import (
@@ -241,13 +242,13 @@ def note_spans(face: Face, palette: Palette, width: int) -> Pieces:
     if not face.configuration:
         return _main_note(face, palette, width)
     style = card_styles(face, palette).name
+    names = configuration_forms(face)
     if face.faults:
-        name = first_that_fits(face.configuration, width - len("! "))
+        name = first_that_fits(names, width - len("! "))
         badge = _main_note(face, palette, width - len(f" {name}") if name else width)
         return [*badge, (f" {name}", style)] if name else badge
-    name, *_ = face.configuration
-    activity = face.activities[0] if face.activities else ()
-    forms = [*(f"{form} · {name}" for form in activity), *face.configuration]
+    activity = note_forms(face.activities[0]) if face.activities else ()
+    forms = [*(f"{form} · {names[0]}" for form in activity), *names]
     return [(fit_or_clip(_padded_and_bare(forms), width), style)]
 
 
@@ -260,10 +261,10 @@ def _main_note(face: Face, palette: Palette, width: int) -> Pieces:
     if face.faults:
         first, *others = face.faults
         more = f" +{len(others)}" if others else ""
-        forms = _padded_and_bare(form + more for form in first)
+        forms = _padded_and_bare(form + more for form in note_forms(first))
         return [(fit_or_clip([*forms, f"!{more}", "!"], width), palette.fill_bad)]
     if face.activities:
-        forms = _padded_and_bare(face.activities[0])
+        forms = _padded_and_bare(note_forms(face.activities[0]))
         return [(fit_or_clip(forms, width), card_styles(face, palette).term)]
     return ()
 

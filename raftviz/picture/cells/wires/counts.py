@@ -17,6 +17,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.text.nouns import plural
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.frame import Frame
+from raftviz.picture.cells.wires.faults import ONE_WAY, fault_labels
 from raftviz.picture.cells.wires.traffic import Traffic
 from raftviz.picture.content.link_faults import LinkFault
 from raftviz.style.palette import Palette
@@ -198,7 +199,7 @@ def _fault_count(faults: Sequence[LinkFault], palette: Palette) -> list[Piece]:
 
 def _fault_text(fault: LinkFault) -> str:
     """Name a faulty link with its longest label, such as "S1►S2 × cut"."""
-    return f"{fault.link_name} {fault.labels[0]}"
+    return f"{fault.link_name(ONE_WAY)} {fault_labels(fault)[0]}"
 
 
 def _width(line: Line) -> int:

@@ -1,4 +1,4 @@
-"""Chooses the faults of links that get a label on a wire."""
+"""Chooses the faults of links that get a label on a wire, and words them."""
 
 from __future__ import annotations
 
@@ -7,7 +7,10 @@ from collections.abc import Hashable
 from raftviz.model.groups import cached_by_links
 from raftviz.model.view import ClusterView
 from raftviz.picture.cells.wires.routes import Wiring
-from raftviz.picture.content.link_faults import CUT_LABELS, LinkFault, LinkFaults, faults_of
+from raftviz.picture.content.link_faults import LinkFault, LinkFaults, faults_of
+
+ONE_WAY = "►"
+"""What joins the ends of a link in the name of one direction."""
 
 
 @cached_by_links
@@ -18,7 +21,15 @@ def faults_on_wires(view: ClusterView, wiring: Wiring) -> LinkFaults:
     for fault in faults.links:
         if not wiring.is_across(fault.src, fault.dst):
             shown[fault.src, fault.dst] = fault
-        elif fault.labels != CUT_LABELS:
+        elif not fault.is_cut:
             # Links across a boundary share a wire, which needs each label only once.
-            shown[wiring.route(fault.src, fault.dst), fault.labels] = fault
+            shown[wiring.route(fault.src, fault.dst), fault.descriptions] = fault
     return faults._replace(links=tuple(shown.values()))
+
+
+def fault_labels(fault: LinkFault) -> tuple[str, ...]:
+    """Return the forms of a fault's label, longest first. The last one is a sign."""
+    if fault.blockage is None:
+        return *fault.descriptions, "!"
+    sign = "■" if fault.blockage.drops is None else "×"
+    return f"{sign} {fault.descriptions[0]}", sign

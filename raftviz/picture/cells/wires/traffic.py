@@ -40,11 +40,11 @@ from raftviz.picture.cells.clients import Wire
 from raftviz.picture.cells.frame import Frame
 from raftviz.picture.cells.wires.chips import Place, Placer, has_room
 from raftviz.picture.cells.wires.clients import routes_of_client
-from raftviz.picture.cells.wires.faults import faults_on_wires
+from raftviz.picture.cells.wires.faults import ONE_WAY, fault_labels, faults_on_wires
 from raftviz.picture.cells.wires.geometry import Cell
 from raftviz.picture.cells.wires.paths import Pair
 from raftviz.picture.cells.wires.routes import Route, wiring
-from raftviz.picture.content.link_faults import CUT_LABELS, LinkFault, client_faults_of
+from raftviz.picture.content.link_faults import LinkFault, client_faults_of
 from raftviz.script.example import Example
 from raftviz.viewer.messages import LINGER, Ended, Look, LookKind
 from raftviz.viewer.motion import HALF_WAY
@@ -202,7 +202,8 @@ class _Planner:
                 named = _named_labels(fault, self._frame.example)
                 if len(one_way_cuts) > 1 and _is_one_way_cut(fault):
                     named = named[-1:]  # the form for which all of them have room
-                labels = fault.labels if fault.is_mutual else (*named, *fault.labels)
+                unnamed = fault_labels(fault)
+                labels = unnamed if fault.is_mutual else (*named, *unnamed)
                 hub = fault.src or fault.dst
                 with self._placer.sparing(self._other_client_links(route)):
                     place = self._placer.place(route, hub, labels, HALF_WAY, named)
@@ -535,7 +536,7 @@ def _unlike_a_loss(labels: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def _is_one_way_cut(fault: LinkFault) -> bool:
-    return fault.labels == CUT_LABELS and not fault.is_mutual
+    return fault.is_cut and not fault.is_mutual
 
 
 def _named_labels(fault: LinkFault, example: Example) -> tuple[str, ...]:
@@ -543,8 +544,8 @@ def _named_labels(fault: LinkFault, example: Example) -> tuple[str, ...]:
 
     Only a cut is understood from its sign alone, as in "× S1►S2".
     """
-    labels = fault.labels if fault.labels == CUT_LABELS else fault.labels[:-1]
-    return tuple(example.relabel(f"{label} {fault.link_name}") for label in labels)
+    labels = fault_labels(fault) if fault.is_cut else fault_labels(fault)[:-1]
+    return tuple(example.relabel(f"{label} {fault.link_name(ONE_WAY)}") for label in labels)
 
 
 def _bundles(route: Route, sightings: list[Sighting]) -> list[_Bundle]:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.key_value import is_placeholder
@@ -16,9 +17,8 @@ from raftviz.picture.content.machines import is_fresh
 from raftviz.picture.content.marks.text import MarkText
 from raftviz.viewer.screen import ScreenState
 
-OVERWRITTEN = "overwritten"
-_VERBS = OVERWRITTEN, "lost"
-_UNNAMED = OVERWRITTEN, "replaced", "gone"
+_VERBS = "overwritten", "lost"
+_UNNAMED = "overwritten", "replaced", "gone"
 """The forms of the mark that name no value, longest first."""
 _MAX_NAMED = 3
 """The most values that a mark lists. More are counted."""
@@ -26,13 +26,24 @@ _VALUE_LIMIT = 12
 """The width to which a lost value is shortened."""
 
 
-def overwrite_marks(
-    state: ScreenState, server: ServerView, *, is_busy: bool, is_brief: bool = False
-) -> list[MarkText]:
-    """Mark any entries that were just deleted, and lost values until the user's next action.
+class DeletedEntries(NamedTuple):
+    """Entries that a server has deleted."""
 
-    The row ``is_busy`` if it shows a message or a vote, which an old mark must not displace.
-    A mark that ``is_brief`` does not say that the entries were uncommitted.
+    names: Sequence[str]
+    """Ways to name them, longest first; none if they may not be named."""
+    first_index: int
+    is_single: bool
+
+    @property
+    def preposition(self) -> str:
+        """What joins a text to the first index."""
+        return "at" if self.is_single else "from"
+
+
+def loss_of(state: ScreenState, server: ServerView, *, is_busy: bool) -> DeletedEntries | None:
+    """Return any entries that were just deleted, and lost values until the user's next action.
+
+    The row ``is_busy`` if it shows a message or a vote, which an old loss must not displace.
     """
     truncated = server.log.truncated
     is_news = is_fresh(truncated, server, state)
@@ -44,23 +55,27 @@ def overwrite_marks(
     if names and (is_news or not is_busy):
         deleted = state.shown.overwrites.deleted[server.id]
         values = _with_values(deleted)
-        lost: Collection[int] = values if len(values) == 1 else deleted
-        first = min(lost)
-    elif truncated is not None and is_news:
-        lost = truncated.indexes
-        first = truncated.indexes.start
-    else:
+        lost = values if len(values) == 1 else deleted
+        return DeletedEntries(names, min(lost), is_single=len(lost) == 1)
+    if truncated is not None and is_news:
+        return DeletedEntries(names, truncated.indexes.start, is_single=len(truncated.indexes) <= 1)
+    return None
+
+
+def overwrite_marks(state: ScreenState, server: ServerView, *, is_busy: bool) -> list[MarkText]:
+    """Return the mark of a server's loss, if it has one."""
+    loss = loss_of(state, server, is_busy=is_busy)
+    if loss is None:
         return []
-    named = [f"{name} {verb}" for name in names for verb in _VERBS]
-    gives_cause = not (is_brief or state.lesson.is_guided)
-    if named and gives_cause and _were_never_committed(state, server):
-        named = [*(f"uncommitted {names[0]} {verb}" for verb in _VERBS), *named]
+    named = [f"{name} {verb}" for name in loss.names for verb in _VERBS]
+    if named and not state.lesson.is_guided and _were_never_committed(state, server):
+        named = [*(f"uncommitted {loss.names[0]} {verb}" for verb in _VERBS), *named]
     mark = MarkText(
         wordings=(*named, *_unnamed(state, server)),
         emphasis=Emphasis.BAD,
-        log_index=first,
+        log_index=loss.first_index,
         is_loss=True,
-        preposition="from" if len(lost) > 1 else "at",
+        preposition=loss.preposition,
     )
     return [mark]
 

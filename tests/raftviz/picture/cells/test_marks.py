@@ -9,6 +9,7 @@ from raft.wire.frames import DiskSynced
 from raftviz.model.faults import DiskChanged, DiskDamaged, PowerCut
 from raftviz.model.text.logs import log_table
 from raftviz.picture.cells.canvas import Canvas
+from raftviz.picture.cells.cards.notes import note_forms
 from raftviz.picture.cells.legend import draw_summary
 from raftviz.picture.cells.logs.cells import Cell, CellSlot, draw_cell
 from raftviz.picture.content.faces import face_of, faces_of
@@ -74,7 +75,9 @@ def test_card_panel_and_text_tell_memory_from_disk(syncing):
     panel = words(drawn(ServerPanel, syncing, 50, 20, pinned=2))
     assert "log 1 leader" in panel
     assert "not synced: entry 2 its reply to S1 waits for the disk" in panel
-    assert "reply awaits disk" in face_of(syncing.view.servers[2], syncing.view).faults[0]
+    assert "reply awaits disk" in note_forms(
+        face_of(syncing.view.servers[2], syncing.view).faults[0]
+    )
     assert "term 1, x=2, not synced" in log_table(syncing.view, newest=2)[2]
 
 
@@ -83,7 +86,7 @@ def test_card_panel_and_text_say_what_a_power_cut_took(syncing):
     server.apply(PowerCut(2))
     crash(server)
     assert "lost in the power cut: entry 2" in words(drawn(ServerPanel, syncing, 50, 20, pinned=2))
-    assert "lost entry 2" in face_of(server, syncing.view).faults[0]
+    assert "lost entry 2" in note_forms(face_of(server, syncing.view).faults[0])
     assert "term 1, x=2, lost in the power cut" in log_table(syncing.view, newest=2)[2]
 
 

@@ -128,10 +128,18 @@ def test_a_crashed_server_sends_nothing_unless_the_subject_names_its_message():
     assert "from S2" in said(*crash, marks="replies", subject="S2 -> S1")
 
 
-def test_a_vote_that_the_winner_has_not_counted_says_so():
-    won = "freeze", "delay 5 -> 1 50ms", "delay 4 -> 1 50ms", "timeout 1", "advance 21ms"
+@pytest.mark.parametrize(
+    ("fault", "fate"),
+    [
+        ("delay {} -> 1 10ms", "late"),
+        ("delay {} -> 1 50ms", "in flight"),
+        ("cut {} -> 1", "reply lost"),
+    ],
+)
+def test_a_vote_that_the_winner_has_not_counted_says_why(fault, fate):
+    won = "freeze", fault.format(5), fault.format(4), "timeout 1", "advance 21ms"
     notes = [server.notes[0].text for server in figure(*won, is_news=True).servers.values()]
-    assert notes == ["votes: 3 of 5", *["voted for S1"] * 2, *["voted for S1 (late)"] * 2]
+    assert notes == ["votes: 3 of 5", *["voted for S1"] * 2, *[f"voted for S1 ({fate})"] * 2]
 
 
 def test_a_reply_displaces_the_requests_that_the_page_is_not_about():

@@ -33,7 +33,7 @@ from raftviz.picture.content.marks.appends import (
     reply_mark,
 )
 from raftviz.picture.content.marks.text import MarkText
-from raftviz.picture.content.marks.votes import vote_marks
+from raftviz.picture.content.marks.votes import named_ballots
 from raftviz.viewer.messages import SLOW, arrival
 from raftviz.viewer.screen import ScreenState
 
@@ -64,7 +64,7 @@ def travellers(state: ScreenState, table: LogTable) -> list[Traveller]:
         return []
     rows = {server.id: row for row in table.rows.shown for server in row.servers}
     notable = [flight for flight in view.flights.values() if is_notable(flight, state)]
-    if vote_marks(state):  # the winner's first heartbeats would hide the votes
+    if named_ballots(state):  # the winner's first heartbeats would hide the votes
         notable = [flight for flight in notable if state.lesson.subject.has_message(flight.message)]
     replying = {flight.src for flight in notable if isinstance(flight.message, AppendEntriesReply)}
     replies = []

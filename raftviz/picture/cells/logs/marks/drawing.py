@@ -19,6 +19,7 @@ from raftviz.picture.cells.logs.marks.appends import Traveller, draw_traveller, 
 from raftviz.picture.cells.logs.marks.mark import Legend, RowMark, badge
 from raftviz.picture.cells.logs.marks.progress import progress_marks
 from raftviz.picture.cells.logs.marks.skips import skip_marks, skips_in_one_mark
+from raftviz.picture.cells.logs.marks.votes import vote_marks
 from raftviz.picture.cells.logs.rows import Group, LogRow
 from raftviz.picture.cells.logs.snapshots import GREY_TERM
 from raftviz.picture.cells.logs.table import LogTable
@@ -26,7 +27,6 @@ from raftviz.picture.cells.logs.words import Words
 from raftviz.picture.content.marks.overwrites import overwrite_marks
 from raftviz.picture.content.marks.snapshots import snapshot_marks
 from raftviz.picture.content.marks.text import MarkText
-from raftviz.picture.content.marks.votes import vote_marks
 from raftviz.style.widths import first_that_fits, width_of
 from raftviz.viewer.screen import ScreenState
 

@@ -250,7 +250,7 @@ def test_each_cut_to_a_deaf_server_is_named_on_its_own_wire_and_on_no_other(deaf
     broken = traffic_of(frame).broken
     assert len(broken) == 4
     for fault, route, label in broken:
-        assert fault.link_name in label.text
+        assert fault.link_name("►") in label.text
         text = set(cells_of(Region(label.x + 1, label.y, len(label.text.strip()), 1)))
         assert [wire.route for wire in broken if text.intersection(wire.route.cells)] == [route]
 
