@@ -12,7 +12,7 @@ from raftviz.lesson import LessonRun, Question, Step
 from raftviz.model.poll import Poll
 from raftviz.presenter.guides.protocols import PollState
 from raftviz.presenter.sheet import Block, Kind, LessonSheet
-from raftviz.presenter.trail import Visit
+from raftviz.presenter.trail import LessonVisit
 from raftviz.recording.path_guard import PathGuard
 
 MAX_TITLE = 100
@@ -68,7 +68,7 @@ def poll_of(question: Question, state: PollState, identity: Hashable = None) -> 
     return Poll(text, choices, answer, is_closed=state is PollState.CLOSED, identity=identity)
 
 
-def revisited_poll(visit: Visit, step: Step, identity: Hashable) -> Poll | None:
+def revisited_poll(visit: LessonVisit, step: Step, identity: Hashable) -> Poll | None:
     """Return a step's question as guests saw it at an earlier place, but closed to votes."""
     if step.question is None or visit.place.stage is None:
         return None

@@ -44,7 +44,7 @@ from raftviz.presenter.revisits import Revisits
 from raftviz.presenter.sheet import SETTING_THE_SCENE, Kind, LessonSheet, next_button
 from raftviz.presenter.situation import ReaderSituation
 from raftviz.presenter.stages import BEFORE_THE_ANSWER, Stage, block
-from raftviz.presenter.trail import TaskState, Trail, Visit, Waypoint
+from raftviz.presenter.trail import LessonVisit, TaskState, Trail, Waypoint
 from raftviz.presenter.visits import approach, place_of, state_of, visit_of
 from raftviz.viewer.keys import next_in_cycle
 from raftviz.viewer.lesson import LessonPresentation
@@ -137,15 +137,16 @@ class LessonNavigator:
         """The work in the bookmark at which the lesson opens."""
         self._destination: StepState | None = None
         """The state in that bookmark, until the step has reached it."""
-        self._trail = Trail()
-        self.revisits = Revisits(self, travel, self._pager, self._visit)
+        self.travel = travel
+        self.trail = Trail(state, travel)
+        self.revisits = Revisits(self, self.trail, self._pager, self._visit)
         self.guide = make_guide(self)
 
     @property
     def step_index(self) -> int:
         """The index of the step on the screen."""
-        if self.revisits.shown is not None:
-            return self.revisits.shown.place.step
+        if self.trail.shown is not None:
+            return self.trail.shown.place.step
         return 0 if self.run is None else self.run.index
 
     @property
@@ -211,8 +212,8 @@ class LessonNavigator:
             return None
         if self._destination is not None:
             state = self._destination
-        elif self.revisits.shown is not None:
-            state = self.revisits.shown.state
+        elif self.trail.shown is not None:
+            state = self.trail.shown.state
         else:
             state = state_of(self.situation(self.run))
         return Bookmark(self.lesson.steps[self.step_index].id, state, self.run.work)
@@ -284,7 +285,7 @@ class LessonNavigator:
             return
         self._lab = lab
         self.run.move_to(lab)
-        self._trail = Trail()  # the new lab has none of its pictures
+        self.trail.by_place.clear()  # the new lab has none of its pictures
         if not self.is_finished:
             self.open_step(self.run.index)
 
@@ -349,7 +350,7 @@ class LessonNavigator:
         if self._stage(run) is not self._paged_stage:
             self._paged_stage = self._stage(run)
             self._pager.reset()
-        if not self._trail.ends_at(self._place(run)) and not self.situation(run).is_unwatched:
+        if not self.trail.ends_at(self._place(run)) and not self.situation(run).is_unwatched:
             self._note_visit(run)
         is_present_seen = not (self.revisits.is_active or self.is_returning)
         if is_present_seen:
@@ -426,7 +427,7 @@ class LessonNavigator:
         request = second_press_request(situation)
         if not self.revisits.is_active:
             self._note_visit(run)
-        if not page.is_last and self.revisits.has_arrived:
+        if not page.is_last and not self.trail.is_animating:
             self.turn_to(page.number + 1)
         elif self.revisits.is_active:
             self.state.prompt.notice = ""
@@ -453,7 +454,7 @@ class LessonNavigator:
         """Open the following step or, after the last, the lesson's ending."""
         is_unsolved = bool(run.step.par) and not run.goal_met
         if is_unsolved or self.situation(run).awaits_answer:
-            self._trail = Trail()  # back then opens the step for another try
+            self.trail.by_place.clear()  # back then opens the step for another try
         if run.index + 1 < len(self.lesson.steps):
             self._enter_step(run.index + 1)
         else:
@@ -484,13 +485,13 @@ class LessonNavigator:
         self.withdraw_request()
         self.state.prompt.notice = ""
         page = self.current_page(self.sheet)
-        if page.number > page.pages.first and self.revisits.has_arrived:
+        if page.number > page.pages.first and not self.trail.is_animating:
             self.turn_to(page.number - 1)
         elif self.revisits.is_active:
             self.revisits.back()
         elif self._precedes_experiment(run) and self.guide.return_to_vote(run):
             self.after_change()
-        elif earlier := self._trail.before(self._place(run)):
+        elif earlier := self.trail.before(self._place(run)):
             self.revisits.begin(earlier)
         elif self.is_finished or (self.guide.is_tour and run.index == 0):
             self.open_step(run.index)
@@ -512,7 +513,7 @@ class LessonNavigator:
         run = self.run
         if run is None:
             return
-        visit = self.revisits.shown
+        visit = self.trail.shown
         self.revisits.end()
         if visit is not None and not self._is_of_present_experiment(visit.place):
             self._enter_step(visit.place.step)
@@ -634,14 +635,14 @@ class LessonNavigator:
 
     def open_step(self, index: int) -> None:
         """Jump to a step. The trail leads back from there only if it has reached that step."""
-        if not any(visit.place.step == index for visit in self._trail.visits):
-            self._trail = Trail()
+        if not any(visit.place.step == index for visit in self.trail.visits):
+            self.trail.by_place.clear()
         self._enter_step(index)
 
     def _enter_step(self, index: int) -> None:
         """Open a step, at the stage with which the guide begins it."""
         self.revisits.end()
-        self._trail.forget_from(lambda place: place.step == index)
+        self.trail.forget_from(lambda place: place.step == index)
         if index != self.step_index:
             self.state.sharing.votes = ()  # they belong to the previous step's question
         if self.run is not None:
@@ -678,7 +679,7 @@ class LessonNavigator:
             self.show_error(error)
         if self.run.index == index and self.run.ready:
             self.state.update_lesson()
-            self._trail.supply_picture(self._visit())
+            self.trail.supply_picture(self._visit())
         announce = self._announcement(self.run)
         self.after_change()
         await announce()
@@ -712,9 +713,9 @@ class LessonNavigator:
         """Put what the screen shows on the trail. A tour has none: it plays a step again."""
         is_under_way = self._place(run).experiment is TaskState.UNDER_WAY
         if not (is_under_way or self.guide.is_tour or self._is_scene_due):
-            self._trail.note(self._visit())
+            self.trail.note(self._visit())
 
-    def _visit(self) -> Visit:
+    def _visit(self) -> LessonVisit:
         """Return what the screen shows of the present."""
         assert self.run is not None
         return visit_of(self.situation(self.run))
@@ -725,7 +726,7 @@ class LessonNavigator:
     def poll(self) -> Poll | None:
         """The question that guests see, if any. A step's open vote goes on during its revisit."""
         present = self._present_poll
-        visit = self.revisits.shown
+        visit = self.trail.shown
         if visit is None or (present is not None and present.takes_votes):
             return present
         step = visit.place.step
@@ -756,11 +757,11 @@ class LessonNavigator:
 
     @property
     def _whole_sheet(self) -> LessonSheet:
-        visit = self.revisits.shown
+        visit = self.trail.shown
         if visit is None:
             return self._present_sheet
         sheet = replace(visit.sheet, is_closed=not self._shows_step_of_open_question)
-        if self.revisits.is_animating:
+        if self.trail.is_animating:
             return replace(sheet, buttons=(next_button(FINISH), BACK), is_narrative_past=True)
         return sheet
 
@@ -772,7 +773,7 @@ class LessonNavigator:
             return LessonSheet(title, premise=block(Kind.REMARK, "starting the servers …"))
         if self.is_returning:
             return LessonSheet(SETTING_THE_SCENE, premise=SETTING_SCENE)
-        can_go_back = run.index > 0 or bool(self._trail.before(self._place(run)))
+        can_go_back = run.index > 0 or bool(self.trail.before(self._place(run)))
         sheet = sheet_of(self.situation(run), can_go_back=can_go_back)
         return asking_to_erase(sheet) if self._asks_to_erase else sheet
 

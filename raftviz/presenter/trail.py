@@ -1,7 +1,7 @@
 """The places that a lesson has shown, which back and next then show again.
 
-A revisit only displays a place's text over the recorded picture. It gives neither the run nor the
-lab anything, so it changes no guess, vote or progress.
+A revisit only displays a place's text over the picture that it had. It gives neither the run nor
+the lab anything, so it changes no guess, vote or progress.
 
 The exception is a class's vote. Until the experiment begins or the answer is revealed,
 ``SlideFlow`` can return to the voting slide, and accepts votes again.
@@ -12,14 +12,14 @@ from __future__ import annotations
 import enum
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from itertools import dropwhile
 from typing import NamedTuple
 
 from raftviz.presenter.bookmark import StepState
 from raftviz.presenter.guides.protocols import PollState
 from raftviz.presenter.sheet import LessonSheet
 from raftviz.presenter.stages import Stage
-from raftviz.viewer.caption import Caption
-from raftviz.viewer.lesson import LessonPresentation
+from raftviz.presenter.visit_store import Visit, VisitStore
 
 
 class TaskState(enum.Enum):
@@ -40,58 +40,50 @@ class Waypoint(NamedTuple):
     """None unless the stage is the task."""
 
 
-@dataclass(frozen=True, slots=True)
-class Visit:
-    """What the screen showed at a place."""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LessonVisit(Visit[Waypoint]):
+    """A visit with the text and the vote that a lesson had there."""
 
-    place: Waypoint
+    has_scene: bool
+    """False if the reader passed the place before its picture was ready."""
     state: StepState
     sheet: LessonSheet
-    presentation: LessonPresentation
-    caption: Caption
-    event: int | None
-    """The sequence number of the picture's last event; None if its scene was never set."""
-    scene_end: int
-    """The sequence number of the last event that set the scene."""
     poll: PollState
     """What guests saw of the step's question."""
 
 
-class Trail:
+class Trail(VisitStore[LessonVisit]):
     """The visits since the last jump, oldest first. The last may be to the present place."""
 
-    def __init__(self) -> None:
-        self.visits: list[Visit] = []
+    @property
+    def visits(self) -> list[LessonVisit]:
+        return list(self.by_place.values())
 
     def ends_at(self, place: Waypoint) -> bool:
-        return bool(self.visits) and self.visits[-1].place == place
+        return next(reversed(self.by_place), None) == place
 
-    def note(self, visit: Visit) -> None:
+    def note(self, visit: LessonVisit) -> None:
         """Make a visit the last. If its place was visited before, all since then is forgotten."""
         self.forget_from(lambda place: place == visit.place)
-        self.visits.append(visit)
+        self.keep(visit)
 
     def forget_from(self, is_first: Callable[[Waypoint], bool]) -> None:
         """Forget the first visit to such a place, and all later ones."""
-        for index, visit in enumerate(self.visits):
-            if is_first(visit.place):
-                del self.visits[index:]
-                return
+        for visit in dropwhile(lambda visit: not is_first(visit.place), self.visits):
+            del self.by_place[visit.place]
 
-    def supply_picture(self, scene: Visit) -> None:
+    def supply_picture(self, scene: LessonVisit) -> None:
         """Give a scene's picture to the places that the reader passed while it was being set."""
-        for index, visit in enumerate(self.visits):
-            if visit.event is None and visit.place.step == scene.place.step:
-                presentation = replace(scene.presentation, hidden=visit.presentation.hidden)
-                self.visits[index] = replace(
-                    scene,
-                    place=visit.place,
-                    sheet=visit.sheet,
-                    presentation=presentation,
-                    poll=visit.poll,
-                    state=visit.state,
+        for visit in self.visits:
+            if not visit.has_scene and visit.place.step == scene.place.step:
+                self.by_place[visit.place] = replace(
+                    visit,
+                    moment=scene.moment,
+                    presentation=replace(scene.presentation, hidden=visit.presentation.hidden),
+                    set_up_end=scene.set_up_end,
+                    has_scene=scene.has_scene,
                 )
 
-    def before(self, present: Waypoint) -> list[Visit]:
+    def before(self, present: Waypoint) -> list[LessonVisit]:
         """Return the visits to which back leads from the present place."""
-        return self.visits[:-1] if self.ends_at(present) else list(self.visits)
+        return self.visits[:-1] if self.ends_at(present) else self.visits

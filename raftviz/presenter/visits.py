@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from copy import copy
 from dataclasses import replace
 
 from raft.printable import printable
@@ -17,8 +16,9 @@ from raftviz.presenter.composition import sheet_of
 from raftviz.presenter.presentation import presentation_of
 from raftviz.presenter.sheet import LessonSheet, next_button
 from raftviz.presenter.situation import ReaderSituation
-from raftviz.presenter.stages import Stage, heading_of
-from raftviz.presenter.trail import TaskState, Visit, Waypoint
+from raftviz.presenter.stages import BEFORE_THE_ANSWER, Stage, heading_of
+from raftviz.presenter.trail import LessonVisit, TaskState, Waypoint
+from raftviz.viewer.copies import copy_of
 
 
 def place_of(situation: ReaderSituation) -> Waypoint:
@@ -77,17 +77,22 @@ def _is_solved_without_answer(run: WatchedRun, state: StepState) -> bool:
     return shows_solved and run.was_solved_earlier and run.asks
 
 
-def visit_of(situation: ReaderSituation) -> Visit:
+def visit_of(situation: ReaderSituation) -> LessonVisit:
     """Return what the screen shows of the present."""
     state = situation.state
-    return Visit(
-        place=place_of(situation),
+    place = place_of(situation)
+    moment = copy_of(state.masked or state.live)
+    moment.traffic.forget_deliveries()
+    if place.stage in BEFORE_THE_ANSWER or place.experiment is TaskState.AHEAD:
+        moment.traffic.ended.clear()  # these messages were lost during the set-up
+    return LessonVisit(
+        place=place,
+        moment=moment,
         state=state_of(situation),
         sheet=_sheet_for_revisit(situation),
         presentation=presentation_of(situation),
-        caption=copy((state.masked or state.live).caption),
-        event=None if situation.is_unwatched else state.live.view.sequence,
-        scene_end=state.set_up_end,
+        has_scene=not situation.is_unwatched,
+        set_up_end=state.set_up_end,
         poll=situation.view.poll,
     )
 

@@ -218,14 +218,14 @@ class TimeTravel:
 
     async def seek(self, event: int) -> None:
         """Show the cluster just after an event, or at the oldest recorded one."""
-        moment = await self.moment_after(event, conceals=self._state.masked is not None)
+        moment = await self._moment_after(event, conceals=self._state.masked is not None)
         if moment is None:
             return
         if self._state.revisits_scene:
             self.end_revisit()
         self._state.past = moment
 
-    async def moment_after(self, event: int, *, conceals: bool) -> Moment | None:
+    async def _moment_after(self, event: int, *, conceals: bool) -> Moment | None:
         """Return the cluster just after an event, or at the oldest recorded one, if any.
 
         The events before it (the run-up) are replayed too, to fill the event list.
@@ -358,7 +358,7 @@ class TimeTravel:
         events = () if past is None else past.between(after, last)
         if not events:
             return
-        moment = await self.moment_after(events[0].sequence - 1, conceals=conceals)
+        moment = await self._moment_after(events[0].sequence - 1, conceals=conceals)
         if moment is None:
             return
         moment.caption.forget(moment.view)

@@ -29,7 +29,6 @@ def seconds_of_presses(name):
         for _ in range(presses):
             pressed = real_time()
             audience.press("N")
-            assert audience.lesson.revisits.has_arrived
             yield real_time() - pressed
 
 

@@ -13,6 +13,7 @@ from raftviz.presenter.sheet import Blocks, LessonSheet
 from raftviz.presenter.stages import Stage
 from raftviz.viewer.keys import Button
 from raftviz.viewer.screen import ScreenState
+from raftviz.viewer.time_travel import TimeTravel
 
 
 class PollState(enum.Enum):
@@ -127,6 +128,7 @@ class GuideHost(Protocol):
     """What a guide may use of ``LessonNavigator``, which documents these members."""
 
     state: ScreenState
+    travel: TimeTravel
     lesson: Lesson
     error: str | None
     is_finished: bool

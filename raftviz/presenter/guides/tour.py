@@ -6,7 +6,7 @@ import asyncio
 from dataclasses import replace
 from functools import cache, partial
 
-from raftviz.lesson import Lesson, Outline, SceneError
+from raftviz.lesson import Lesson, Outline, SceneError, Step
 from raftviz.lesson.saved_progress import ProgressStore
 from raftviz.lesson.tour import TourCluster
 from raftviz.lesson.watched_run import WatchedRun
@@ -14,13 +14,15 @@ from raftviz.presenter.buttons import BACK, REPLAY
 from raftviz.presenter.guides.guide import LessonGuide
 from raftviz.presenter.guides.protocols import GuideHost
 from raftviz.presenter.guides.reader import ProgressRecord
-from raftviz.presenter.guides.tour_openings import StepOpenings
 from raftviz.presenter.pages.box import MAX_LINE
 from raftviz.presenter.pages.page import MARGIN
 from raftviz.presenter.pages.typeset import typeset
 from raftviz.presenter.sheet import SETTING_THE_SCENE, Kind, LessonSheet
 from raftviz.presenter.stages import Parts, block, closing, onward
+from raftviz.presenter.visit_store import Visit, VisitStore
+from raftviz.viewer.copies import copy_of
 from raftviz.viewer.keys import Button
+from raftviz.viewer.screen import SETTING_UP
 
 HEAD_START = 1.5
 """The real seconds for which a step's sentence is shown before its animation begins."""
@@ -58,20 +60,37 @@ class TourPlayback:
 
     def __init__(self, host: GuideHost) -> None:
         self._host = host
-        self._openings = StepOpenings(host.state)
-        self.cluster = TourCluster(on_starting_over=self._openings.show)
+        self._openings = VisitStore[Visit[str]](host.state, host.travel)
+        """The first picture of each step that the screen has shown, by the step's id."""
+        self.cluster = TourCluster(on_starting_over=self._show_opening)
         self.is_playing = True
         """Whether the current step has yet to be played and drawn to its end."""
 
     def start_if_ready(self, run: WatchedRun) -> None:
         """Start playing the step, if its scene could be set."""
         if run.ready or self._host.error:
-            self._openings.end()
+            self._end_opening()
         if not run.ready:
             return
-        if not (self._host.has_left_script or self._host.state.lesson.is_setting_up):
-            self._openings.note(run.step)
+        state = self._host.state
+        if not (self._host.has_left_script or state.lesson.is_setting_up):
+            opening = Visit(run.step.id, copy_of(state.live), state.lesson, state.set_up_end)
+            self._openings.keep(opening)
         self.start(run)
+
+    def _show_opening(self, step: Step) -> None:
+        """Show a step's first picture during its replay. Without one, the previous step stays."""
+        if (opening := self._openings.by_place.get(step.id)) is not None:
+            self._openings.show(opening)
+            self._host.state.set_up_end = opening.set_up_end
+        elif self._openings.by_place:
+            self._host.state.prompt.notice = SETTING_THE_SCENE
+
+    def _end_opening(self) -> None:
+        if self._openings.shown is not None:
+            self._openings.end()
+        if self._host.state.prompt.notice in (SETTING_THE_SCENE, SETTING_UP):
+            self._host.state.prompt.notice = ""
 
     def start(self, run: WatchedRun) -> None:
         """Start playing what remains of the step."""
@@ -95,7 +114,7 @@ class TourPlayback:
         if self._host.has_left_script or self._host.is_finished:
             self.cluster.abandon()
         self._host.cancel_work(WORKERS)
-        self._openings.end()
+        self._end_opening()
         self.is_playing = True
 
     def follow(self, run: WatchedRun) -> None:
@@ -108,7 +127,7 @@ class TourPlayback:
         """Do nothing: the next step starts a new cluster."""
 
     def close(self) -> None:
-        self._openings.end()
+        self._end_opening()
         self.cluster.close()
 
     def adapt(self, sheet: LessonSheet, run: WatchedRun) -> LessonSheet:
@@ -116,7 +135,7 @@ class TourPlayback:
         is_playing = self.is_playing or self._host.state.animation.gliding
         forward = Button("next", "n", CONTINUE, is_primary=not is_playing)
         sheet = replace(sheet, buttons=(forward, REPLAY, BACK))
-        if self.cluster.is_starting_over and not self._openings.is_shown:
+        if self.cluster.is_starting_over and self._openings.shown is None:
             return replace(sheet, title=SETTING_THE_SCENE)
         return replace(sheet, is_playing=is_playing)
 

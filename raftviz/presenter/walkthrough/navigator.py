@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Protocol
 
@@ -18,11 +19,12 @@ from raftviz.commands.language import Command
 from raftviz.model.events import Event
 from raftviz.presenter.bookmark import Bookmark, ScriptPosition
 from raftviz.presenter.sheet import Block, Kind, LessonSheet, next_button
+from raftviz.presenter.visit_store import ANIMATION, Visit, VisitStore
 from raftviz.presenter.walkthrough.captions import CaptionRoom, Narration, SceneCaption
 from raftviz.presenter.walkthrough.playback import LivePlayback
-from raftviz.presenter.walkthrough.visits import SceneVisit, SceneVisits
-from raftviz.script.subject import NO_SUBJECT
+from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.script.walkthrough import Walkthrough
+from raftviz.viewer.copies import copy_of
 from raftviz.viewer.keys import Button
 from raftviz.viewer.lesson import LessonPresentation
 from raftviz.viewer.screen import ScreenState
@@ -30,8 +32,6 @@ from raftviz.viewer.time_travel import TimeTravel
 
 PLAYBACK = "walkthrough"
 """The group of the workers that give the lab commands."""
-ANIMATION = "revisit"
-"""The group of the workers that animate a recorded scene."""
 
 
 class WalkthroughHost(CaptionRoom, Protocol):
@@ -73,9 +73,8 @@ class WalkthroughNavigator:
         self._stops = walkthrough.stops
         self._ends = walkthrough.ends
         self._narration = Narration(state, walkthrough, host)
-        self._travel = travel
         self._host = host
-        self._visits = SceneVisits(state, travel)
+        self._visits = VisitStore[Visit[int]](state, travel)
         self._finishes_scene = False
         """Whether the last seek only finishes the scene whose beginning is on the screen."""
         self._postponed: list[Callable[[], object]] = []
@@ -103,7 +102,7 @@ class WalkthroughNavigator:
 
     def continue_in(self, lab: Lab) -> None:
         """After ``stop``, play the script in a new lab up to the line that was shown last."""
-        self._visits = SceneVisits(self.state, self._travel)  # the new lab has not recorded them
+        self._visits.by_place.clear()  # the new lab has not recorded them
         self.start(lab)
 
     # --- The place ---------------------------------------------------------------------------
@@ -120,7 +119,7 @@ class WalkthroughNavigator:
     @property
     def _shown_position(self) -> int:
         visit = self._visits.shown
-        return self._live_position if visit is None else visit.position
+        return self._live_position if visit is None else visit.place
 
     @property
     def scene_index(self) -> int:
@@ -142,7 +141,7 @@ class WalkthroughNavigator:
     def _destination(self, playback: LivePlayback) -> int:
         """Return the position to which the presses have led."""
         visit = self._visits.shown
-        return playback.run.destination if visit is None else visit.position
+        return playback.run.destination if visit is None else visit.place
 
     @property
     def bookmark(self) -> Bookmark | None:
@@ -212,12 +211,18 @@ class WalkthroughNavigator:
         if run.has_sought or run.position <= self._walkthrough.opens_at:
             self.state.forget_set_up()
         if playback.is_intact:
-            self._visits.note(run.position, self.presentation, playback.departure)
+            self._note_visit(run.position, playback.departure)
         if self._shown_position == run.position and not self._visits.is_animating:
             self.end_revisit()
         postponed, self._postponed = self._postponed, []
         for action in postponed:
             action()
+
+    def _note_visit(self, position: int, departure: int | None) -> None:
+        """Keep the present, unless an earlier visit to its position has the better recording."""
+        if departure is not None or position not in self._visits.by_place:
+            moment, set_up_end = copy_of(self.state.live), self.state.set_up_end
+            self._visits.keep(Visit(position, moment, self.presentation, set_up_end, departure))
 
     # --- The presenter's keys ----------------------------------------------------------------
 
@@ -242,25 +247,28 @@ class WalkthroughNavigator:
     def _play_next(self, playback: LivePlayback, *, one_command: bool) -> None:
         self._forget_requests()
         if not (playback.run.position or self.state.starting) and playback.is_intact:
-            self._visits.note(0, self.presentation, departure=None)
+            self._note_visit(0, departure=None)
         playback.play_next(one_command=one_command)
 
-    def _go_on_from(self, visit: SceneVisit, playback: LivePlayback, *, one_command: bool) -> None:
+    def _go_on_from(self, visit: Visit[int], playback: LivePlayback, *, one_command: bool) -> None:
         """Show the following scene as it was recorded, or else have the lab play it."""
         self._forget_requests()
-        stop = next(stop for stop in self._stops if stop > visit.position)
-        following = self._visits.at(stop)
+        stop = next(stop for stop in self._stops if stop > visit.place)
+        following = self._visits.by_place.get(stop)
         if one_command or following is None or following.departure is None:
             self.after_return(partial(self.next, one_command=one_command))
-        elif self.state.animation.animates_steps and visit.position in self._stops:
-            self._visits.approach(following)
-            self._host.start_work(ANIMATION, partial(self._animate, playback, following))
+        elif self.state.animation.animates_steps and visit.place in self._stops:
+            labels = Subject(labels=following.presentation.subject.labels)
+            on_the_way = replace(following.presentation, subject=labels, is_at_end=False)
+            self._visits.announce(following, on_the_way)
+            work = partial(self._animate, playback, following.departure, following)
+            self._host.start_work(ANIMATION, work)
         else:
             self._go_to(playback, stop)
 
-    async def _animate(self, playback: LivePlayback, visit: SceneVisit) -> None:
-        await self._visits.animate(visit)
-        self._go_to(playback, visit.position)
+    async def _animate(self, playback: LivePlayback, departure: int, visit: Visit[int]) -> None:
+        await self._visits.animate(departure, visit)
+        self._go_to(playback, visit.place)
 
     def hint(self) -> None:
         """Play one command of a scene. A walkthrough has no hints, so their key is free."""
@@ -296,7 +304,7 @@ class WalkthroughNavigator:
         self._forget_requests()
         self._stop_moving()
         run = playback.run
-        visit = self._visits.at(position)
+        visit = self._visits.by_place.get(position)
         is_approached = playback.is_intact and position == run.destination
         is_shared = self.state.sharing.guests is not None
         if is_approached and playback.is_at_rest:
@@ -325,7 +333,7 @@ class WalkthroughNavigator:
         self._forget_requests()
         self._stop_moving()
         self._finishes_scene = False
-        if (visit := self._visits.at(position)) is None:
+        if (visit := self._visits.by_place.get(position)) is None:
             self._visits.end()
         else:
             self._visits.show(visit)
@@ -351,7 +359,7 @@ class WalkthroughNavigator:
             return
         is_under_way = playback.is_seeking and playback.run.position == self._shown_position
         if visit is not None and not is_under_way:
-            self._return_to(playback, visit.position)
+            self._return_to(playback, visit.place)
         if (chosen := self.state.selection.chosen) is not None:  # a new cluster has no selection
             self._postponed.append(partial(self.state.select, chosen))
         self._postponed.append(action)

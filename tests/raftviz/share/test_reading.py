@@ -82,7 +82,6 @@ async def test_going_back_shows_the_choices_and_the_tally_again(tmp_path):
 async def go_back_to(teacher, words):
     while words not in teacher.navigator.sheet.text:
         await teacher.press("pageup")
-        await teacher.until(lambda: teacher.navigator.revisits.has_arrived)
 
 
 async def test_the_rest_of_a_double_tap_does_not_vote(tmp_path):

@@ -112,7 +112,7 @@ class Tab:
             return False
         if not self.has_steps:
             return guide.playback.is_at_rest and not guide._visits.is_animating
-        return guide.revisits.has_arrived and not guide.situation(guide.run).is_playing
+        return not guide.trail.is_animating and not guide.situation(guide.run).is_playing
 
     def act(self, action, argument):
         self.page.act(action, argument)
