@@ -1,12 +1,12 @@
-"""The part of ``raftviz export`` that makes a deck of a lesson."""
+"""The part of ``raftviz export`` that makes a deck of a lesson, or its figures."""
 
 from __future__ import annotations
 
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, failing_on, progress_bar
 from raftviz.cli.scene_choice import chosen_steps
-from raftviz.cli.slides import SlidesRequest, check_output, has_typst, typeset, write_files
-from raftviz.environment.extras import missing_extra
+from raftviz.cli.slides import SlidesRequest, check_output, typeset, write_figures, write_files
+from raftviz.environment.extras import has_typst, missing_extra
 from raftviz.lesson.curriculum.core_path import load
 from raftviz.lesson.lesson import LessonError
 from raftviz.slides.clips import SlidesError
@@ -14,9 +14,9 @@ from raftviz.slides.lesson.edition import Edition
 
 
 def export_lesson(name: str, request: SlidesRequest, edition: Edition) -> None:
-    """Write the PDF of a built-in lesson or of a ``.md`` file, or print an error and exit."""
+    """Export a built-in lesson or a ``.md`` file, or print an error and exit."""
     check_output(request)
-    if not has_typst():
+    if not (request.is_figure_only or has_typst()):
         fail(missing_extra("pdf", "exporting a lesson"))
     with failing_on(LessonError):
         lesson = load(name)
@@ -33,7 +33,11 @@ def export_lesson(name: str, request: SlidesRequest, edition: Edition) -> None:
             deck = lesson_deck(lesson, indexes, edition, request.theme, show)
         if not deck.pages:
             raise SlidesError("these steps have no slide: their text is only for the explorer")
-        pdf = typeset(deck, request.theme)
+        if not request.is_figure_only:
+            write_files(request, [typeset(deck, request.theme)])
+        elif deck.pictures:
+            write_figures(request, deck.pictures, deck.language)
+        else:
+            raise SlidesError("the slides of these steps have no figure")
     except SlidesError as error:
         fail(f"{name}: {error}")
-    write_files(request, [pdf])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 from dataclasses import dataclass
+from itertools import groupby
 
 from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.presenter.sheet import Block
@@ -45,3 +46,9 @@ class Deck:
     pages: tuple[Slide, ...]
     language: str = ""
     """The BCP 47 tag of its texts, or empty if their author states none."""
+
+    @property
+    def pictures(self) -> list[Picture]:
+        """The pictures in order. One that stays for several pages counts once."""
+        shown = (page.picture for page in self.pages if page.picture)
+        return [picture for picture, _ in groupby(shown)]

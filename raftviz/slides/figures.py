@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from raftviz.picture.figure.colours import BLACK_AND_WHITE
 from raftviz.picture.figure.diagram import Diagram
-from raftviz.picture.figure.drawer import draw_pages
+from raftviz.picture.figure.drawer import draw_for_print, draw_pages
 from raftviz.slides.colours import figure_colours
 from raftviz.slides.deck import Picture
 from raftviz.slides.description import description_of
@@ -28,3 +29,8 @@ def pictures_of(diagrams: Sequence[Diagram], theme: str, height: float) -> list[
     figures = draw_pages(diagrams, figure_colours(theme), height)
     descriptions = map(description_of, diagrams)
     return list(map(Picture, figures, descriptions))
+
+
+def picture_for_print(diagram: Diagram) -> Picture:
+    """Draw a whole diagram in black and white."""
+    return Picture(draw_for_print(diagram, BLACK_AND_WHITE), description_of(diagram))

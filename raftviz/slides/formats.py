@@ -9,6 +9,7 @@ from typing import Any
 from PIL import Image
 
 from raftviz.slides.clips import ShowProgress
+from raftviz.slides.colours import figure_colours, screen_colours
 from raftviz.slides.painter import HEIGHT, WIDTH, SlidePainter, check_fonts
 from raftviz.slides.shots import Shot
 
@@ -24,18 +25,18 @@ PALETTE_SAMPLES = 12
 
 
 def bitmap_pdf_file(shots: list[Shot], theme: str, show: ShowProgress) -> bytes:
-    first, *others = _images(shots, SlidePainter(theme, PAGE_ZOOM), show)
+    first, *others = _pages(shots, theme, show)
     quality = {"resolution": PAGE_DPI, "quality": JPEG_QUALITY, "subsampling": 0}
     return _encoded(first, "PDF", save_all=True, append_images=others, **quality)
 
 
 def png_files(shots: list[Shot], theme: str, show: ShowProgress) -> list[bytes]:
-    return [_encoded(page, "PNG") for page in _images(shots, SlidePainter(theme, PAGE_ZOOM), show)]
+    return [_encoded(page, "PNG") for page in _pages(shots, theme, show)]
 
 
 def gif_file(shots: list[Shot], theme: str, show: ShowProgress) -> bytes:
     """Return an endless loop. Its frames share a palette, so that each stores only its changes."""
-    painter = SlidePainter(theme, zoom=1.0)
+    painter = SlidePainter(screen_colours(theme), zoom=1.0)
     palette = _palette(shots, painter)
     frames = (
         image.quantize(palette=palette, dither=Image.Dither.NONE)
@@ -66,6 +67,10 @@ def _palette(shots: list[Shot], painter: SlidePainter) -> Image.Image:
     palette = Image.new("P", (1, 1))
     palette.putpalette(b"".join(colours))
     return palette
+
+
+def _pages(shots: list[Shot], theme: str, show: ShowProgress) -> Iterator[Image.Image]:
+    return _images(shots, SlidePainter(figure_colours(theme), PAGE_ZOOM), show)
 
 
 def _images(shots: list[Shot], painter: SlidePainter, show: ShowProgress) -> Iterator[Image.Image]:

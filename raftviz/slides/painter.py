@@ -17,9 +17,9 @@ from raft.printable import printable
 from raftviz.export.fonts.families import FONTS, with_asian_fonts
 from raftviz.export.fonts.missing import font_warning, undrawable_character
 from raftviz.picture.cells import svg
+from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.drawer import DrawnFigure
 from raftviz.slides.clips import SlidesError
-from raftviz.slides.colours import figure_colours
 from raftviz.slides.deck import Picture
 from raftviz.slides.figures import FONT_FOLDER
 from raftviz.slides.shots import Shot
@@ -49,8 +49,8 @@ CHARACTER_WIDTHS = {"normal": 0.55, "bold": 0.68}
 class SlidePainter:
     """Paints the shots of one export, enlarged by ``zoom``."""
 
-    def __init__(self, theme: str, zoom: float) -> None:
-        self._colours = figure_colours(theme)
+    def __init__(self, colours: DiagramColours, zoom: float) -> None:
+        self._colours = colours
         self._zoom = zoom
         self._tiles: dict[Segment, Image.Image] = {}
         """The image of each character in each style. Rendering whole frames would be slow."""

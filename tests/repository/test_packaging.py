@@ -5,7 +5,7 @@ import tarfile
 import zipfile
 
 from raftviz import __version__, lesson
-from raftviz.cli.slides import has_typst
+from raftviz.environment.extras import has_typst
 from tests.portable.installation import Installation, built_wheel, run
 from tests.support.paths import ROOT
 from tests.support.pdf import use_only_fonts_in

@@ -72,16 +72,31 @@ def draw_for_print(diagram: Diagram, colours: DiagramColours) -> DrawnFigure:
     return _document(page, layout, PRINT_MARGIN, colours.paper)
 
 
+def of_one_size(figures: Sequence[DrawnFigure]) -> list[DrawnFigure]:
+    """Give figures the least size that holds each of them, with each at the top and centred."""
+    width = max(figure.width for figure in figures)
+    height = max(figure.height for figure in figures)
+    enlarged = []
+    for figure in figures:
+        content = figure.svg.removeprefix(_opening_tag(figure.width, figure.height))
+        left = (figure.width - width) // 2
+        enlarged.append(DrawnFigure(_opening_tag(width, height, left) + content, width, height))
+    return enlarged
+
+
+def _opening_tag(width: int, height: int, left: int = 0) -> str:
+    return (
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
+        f'viewBox="{left} 0 {width} {height}" font-family="{FONTS}" font-size="{FONT_SIZE}" '
+        'xml:space="preserve">'
+    )
+
+
 def _document(elements: str, layout: _Layout, margin: int, paper: str = "") -> DrawnFigure:
     width, height = (math.ceil(length) + 2 * margin for length in (layout.width, layout.height))
     ground = f'<rect width="{width}" height="{height}" fill="{paper}"/>' if paper else ""
-    svg = (
-        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
-        f'viewBox="0 0 {width} {height}" font-family="{FONTS}" font-size="{FONT_SIZE}" '
-        f'xml:space="preserve">{ground}<g transform="translate({margin} {margin})">{elements}</g>'
-        "</svg>\n"
-    )
-    return DrawnFigure(svg, width, height)
+    content = f'{ground}<g transform="translate({margin} {margin})">{elements}</g>'
+    return DrawnFigure(f"{_opening_tag(width, height)}{content}</svg>\n", width, height)
 
 
 def _best_layout(pen: Pen, diagrams: Sequence[Diagram], height: float) -> _Layout:

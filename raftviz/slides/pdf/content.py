@@ -1,7 +1,8 @@
-"""Encodes a deck as the data that ``deck.typ`` lays out."""
+"""Encodes a deck for ``deck.typ``, and figures alone for ``figures.typ``."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import groupby
 from typing import Any
 
@@ -9,7 +10,7 @@ from raft.printable import printable
 from raftviz.picture.figure.metrics import FONT_SIZE
 from raftviz.slides.colours import figure_colours, palette_of
 from raftviz.slides.deck import Deck, Picture, Slide
-from raftviz.slides.pdf.language import language_of
+from raftviz.slides.pdf.language import Language, language_of
 from raftviz.slides.pdf.prose import Prose
 
 QUOTED_LENGTH = 40
@@ -24,7 +25,7 @@ def content_of(deck: Deck, theme: str) -> dict[str, Any]:
     prose = Prose(language.is_right_to_left)
     return {
         "title": printable(deck.title),
-        "language": {"lang": language.code, "region": language.region},
+        "language": _language(language),
         "colours": {
             "paper": colours.paper,
             "ink": colours.ink,
@@ -36,6 +37,19 @@ def content_of(deck: Deck, theme: str) -> dict[str, Any]:
         },
         "groups": [[_slide(slide, prose) for slide in slides] for _, slides in groups],
     }
+
+
+def content_of_figures(pictures: Sequence[Picture], language: Language) -> dict[str, Any]:
+    """Encode figures at their natural size, at which a unit is a point."""
+    return {
+        "language": _language(language),
+        "scale": FONT_SIZE,
+        "pictures": list(map(_picture, pictures)),
+    }
+
+
+def _language(language: Language) -> dict[str, Any]:
+    return {"lang": language.code, "region": language.region}
 
 
 def _slide(slide: Slide, prose: Prose) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Has Typst set a deck as a tagged PDF. No other module imports Typst."""
+"""Has Typst set a deck, or figures alone, as a tagged PDF. No other module imports Typst."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ import typst
 
 from raftviz.export.fonts.missing import IN_NO_FONT, has_glyph
 from raftviz.slides.clips import SlidesError
-from raftviz.slides.deck import Deck
-from raftviz.slides.pdf.content import content_of
+from raftviz.slides.deck import Deck, Picture
+from raftviz.slides.pdf.content import content_of, content_of_figures
 from raftviz.slides.pdf.families import (
     Family,
     HostFamilies,
@@ -33,30 +33,50 @@ _REFUSAL = "assertion failed: "
 
 @dataclass(frozen=True, slots=True)
 class Pdf:
-    """A deck as a file."""
+    """A file that Typst has set."""
 
     data: bytes
     missing: Sequence[str]
     """The characters that no font has, and that therefore appear as boxes."""
 
+    @property
+    def lacks_letter(self) -> bool:
+        return any(character.isalnum() for character in self.missing)
+
 
 def pdf_of(deck: Deck, theme: str) -> Pdf:
-    """Set a deck. Raises SlidesError.
-
-    The host's fonts are used only if ours lack a character, so most decks are the same everywhere.
-    """
+    """Set a deck. Raises SlidesError."""
     content = content_of(deck, theme)
+    pictures = [slide["picture"] for group in content["groups"] for slide in group]
+    return _set("deck.typ", content, list(filter(None, pictures)), language_of(deck.language))
+
+
+def pdf_of_figures(pictures: Sequence[Picture], language_tag: str) -> Pdf:
+    """Set each figure on a transparent page of its own size."""
+    language = language_of(language_tag)
+    content = content_of_figures(pictures, language)
+    return _set("figures.typ", content, content["pictures"], language)
+
+
+def _set(
+    template: str, content: dict[str, Any], pictures: list[dict[str, Any]], language: Language
+) -> Pdf:
+    """Run a template on its content, of which ``pictures`` are a part.
+
+    The host's fonts are used only if ours lack a character, so most files are the same everywhere.
+    """
     fonts = _fonts(with_system_fonts=False)
     missing = _missing(sorted(_drawn_characters(content)), preferred_families([]), fonts)
     of_host: HostFamilies = {}
     if missing:
         fonts = _fonts(with_system_fonts=True)
-        of_host = _families_with(missing, language_of(deck.language), fonts)
+        of_host = _families_with(missing, language, fonts)
         missing = _missing(missing, all_families(of_host), fonts)
-        _name_families_in_pictures(content, of_host)
+        for picture in pictures:  # within an SVG, Typst would fall back on any font
+            picture["svg"] = with_families(picture["svg"], of_host)
     content["families"] = all_families(of_host)
     try:
-        data = _compiler("deck.typ", content, fonts).compile(format="pdf")
+        data = _compiler(template, content, fonts).compile(format="pdf")
     except typst.TypstError as error:
         raise SlidesError(error.message.removeprefix(_REFUSAL)) from None
     assert isinstance(data, bytes)
@@ -111,13 +131,6 @@ def _best_family(
         if not _missing([character], preferred_families([name]), fonts):
             return name
     return None
-
-
-def _name_families_in_pictures(content: dict[str, Any], of_host: HostFamilies) -> None:
-    """Within an SVG, Typst ignores the deck's families, and falls back on any font."""
-    pictures = (slide["picture"] for group in content["groups"] for slide in group)
-    for picture in filter(None, pictures):
-        picture["svg"] = with_families(picture["svg"], of_host)
 
 
 def _missing(

@@ -48,6 +48,8 @@ INPUTS = {
 PICTURES = [
     "logs 1|1 --figure out.svg",
     "logs 1|1 --figure out.png",
+    "logs 1|1 --figure out.pdf",
+    "export two.txt --to figure --scene 1 --output out.svg",
     "export two.txt --output out.pdf",
     "export two.txt --output out.gif",
     "export s.txt --output out.png",
@@ -111,7 +113,7 @@ def home(inputs, tmp_path, monkeypatch):
         "raftviz.slides.formats._palette", lambda *_: Image.new("RGB", (1, 1)).quantize()
     )
     monkeypatch.setattr("raftviz.cli.export._png", lambda _: picture("png"))
-    monkeypatch.setattr("raftviz.cli.figure._png", lambda *_: picture("png"))
+    monkeypatch.setattr("raftviz.cli.figure._pngs", lambda _: [picture("png")])
 
 
 def output_of(command):

@@ -128,7 +128,7 @@ def test_a_screenshot_shows_a_moment_as_the_explorer_does(recording):
     [
         (["--to", "svg", "--at", "1h"], "expected a duration"),
         (["--to", "svg", "--at", "100s"], "it ends at 00:0"),
-        (["--to", "json", "--at", "1s"], "--at applies to svg, png, pdf and lesson"),
+        (["--to", "json", "--at", "1s"], "--at applies to svg, png, pdf, figure and lesson"),
         (["--to", "mp4"], "'mp4' is not one of"),
         (["--to", "lesson", "--at", "100s"], "it ends at 00:0"),
         ([], "Missing option '--to'"),

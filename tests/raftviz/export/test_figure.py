@@ -64,7 +64,7 @@ def test_a_png_has_three_pixels_for_each_unit_of_the_svg(tmp_path):
 @pytest.mark.parametrize(
     ("name", "error"),
     [
-        ("old.pdf", "expected a name that ends in .svg or .png"),
+        ("old.gif", "expected a name that ends in .svg, .pdf or .png"),
         ("old.png", "needs the extra `png`"),
         ("old.svg", "old.svg: No space left"),
     ],

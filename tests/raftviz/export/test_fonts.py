@@ -13,6 +13,7 @@ import raftviz
 from raftviz.export.fonts.missing import font_warning
 from raftviz.export.fonts.symbols import OUTLINES
 from raftviz.picture.cells import svg
+from raftviz.slides.colours import figure_colours
 from raftviz.slides.painter import CAPTION_SIZE, SlidePainter, missing_font_warning
 from raftviz.slides.shots import Shot
 from raftviz.tui.output.screenshot import png_of
@@ -65,7 +66,7 @@ def test_a_warning_names_only_the_missing_characters():
 
 
 def test_short_and_long_captions_start_at_the_same_place():
-    painter = SlidePainter("light", zoom=1.0)
+    painter = SlidePainter(figure_colours("light"), zoom=1.0)
     empty, *pages = (painter.paint(Shot("", BLANK, "Term " * words)) for words in (0, 1, 40))
     corners = {ImageChops.difference(empty, page).getbbox()[:2] for page in pages}
     assert len(corners) == 1
@@ -74,7 +75,7 @@ def test_short_and_long_captions_start_at_the_same_place():
 def test_an_asian_character_leaves_a_caption_without_serifs():
     if font_warning("日", png_of):
         pytest.skip("no font has Han characters")
-    painter = SlidePainter("light", zoom=1.0)
+    painter = SlidePainter(figure_colours("light"), zoom=1.0)
     empty, page = (painter.paint(Shot("", BLANK, caption)) for caption in ("", "I   日"))
     ink = ImageChops.difference(empty, page).convert("L").point(lambda level: level > 64)
     left, top, _, bottom = ink.getbbox()

@@ -244,8 +244,8 @@ def test_a_built_in_lesson_is_exported_by_name_in_a_theme():
 @pytest.mark.parametrize(
     ("arguments", "reason"),
     [
-        ("members --to png", "a lesson is exported as pdf, not png"),
-        ("mine.md --to json", "a lesson is exported as pdf, not json"),
+        ("members --to png", "a lesson is exported as pdf or figure, not png"),
+        ("mine.md --to json", "a lesson is exported as pdf or figure, not json"),
         ("members --stops", "--stops does not apply to a lesson"),
         ("members --show logs", "--show does not apply to a lesson"),
         ("members --notes --questions-only", "which --notes would give away"),

@@ -14,6 +14,7 @@ from rich.segment import Segment
 from raftviz.api.trust import Trusted
 from raftviz.cli.scene_choice import LONG_DECK
 from raftviz.exam.answers.problem import read_problem
+from raftviz.slides.colours import figure_colours
 from raftviz.slides.painter import SlidePainter
 from raftviz.slides.shots import Shot
 from tests.journeys.audience import audience_of
@@ -413,6 +414,6 @@ def test_notes_on_typed_logs_go_to_standard_error(script, shots, command, logs):
 def test_a_long_caption_keeps_clear_of_the_slides_edge(words):
     free_rows = 14
     shot = Shot("Title", [[Segment(" " * 80)]], "copy " * words)
-    page = SlidePainter("light", zoom=1).paint(shot)
+    page = SlidePainter(figure_colours("light"), zoom=1).paint(shot)
     bottom = page.crop((0, page.height - free_rows, page.width, page.height))
     assert len(bottom.getcolors()) == 1

@@ -182,7 +182,10 @@ def test_a_script_with_scenes_is_refused_with_the_command_that_works(shots, opti
 
 @pytest.mark.parametrize(
     ("options", "error"),
-    [("--to gif", "applies to png and pdf"), ("--to pdf --at 1s", "cannot be combined with --at")],
+    [
+        ("--to gif", "applies to png, pdf and figure"),
+        ("--to pdf --at 1s", "cannot be combined with --at"),
+    ],
 )
 def test_stops_are_for_pages_of_the_whole_run(options, error):
     assert error in export(f"figure-8 --stops {options}", status=2)
