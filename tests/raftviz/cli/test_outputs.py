@@ -259,11 +259,11 @@ def test_no_page_is_replaced_if_the_disk_takes_only_some(monkeypatch):
 
 
 def test_a_file_that_appears_during_the_work_is_kept(monkeypatch):
-    def draw_slowly(svg, diagram):
+    def draw_slowly(pictures):
         Path("out.png").write_text("my photo")
-        return picture("png")
+        return [picture("png")]
 
-    monkeypatch.setattr("raftviz.cli.figure._png", draw_slowly)
+    monkeypatch.setattr("raftviz.cli.figure._pngs", draw_slowly)
     assert "--overwrite" in raftviz("logs", "1|1", "--figure", "out.png").stderr
     assert Path("out.png").read_text() == "my photo"
 
