@@ -23,8 +23,11 @@ _OUTSIDE_DOCS = {
 }
 """The pages that are not in the folder ``docs``: their paths in a clone and in a wheel."""
 
-_MOVED_SECTION = re.compile(r'<a id="([\w-]+)"></a>\[[^\]]*\]\(([^)]+)\)')
-"""The anchor that a section left behind when it moved, and the link to its new place."""
+_POINTER = re.compile(r'<a id="(?P<anchor>[\w-]+)"></a>(?:\[[^\]]*\]\((?P<link>[^)]+)\))?')
+"""The anchor of a former section. A link directly after it leads to the section's new place.
+
+Without a link, the section was merged into the one that contains the anchor.
+"""
 
 
 class ManualError(Exception):
@@ -80,6 +83,12 @@ class ManualPage:
                 level = int(opening.tag.removeprefix("h"))
                 sections[anchor] = ManualSection(anchor, title, level, line=opening.map[0])
         return sections
+
+    def section_at(self, offset: int) -> ManualSection | None:
+        """Return the innermost section that contains a character of the Markdown."""
+        line = self.text.count("\n", 0, offset)
+        begun = [section for section in self.sections.values() if section.line <= line]
+        return begun[-1] if begun else None
 
 
 def _unused_anchor(title: str, taken: Collection[str]) -> str:
@@ -142,9 +151,9 @@ class Manual:
             return ManualPlace(page)
         if anchor in page.sections:
             return ManualPlace(page, page.sections[anchor])
-        link = dict(_MOVED_SECTION.findall(page.text)).get(anchor)
-        if link and (new_address := self.address_of(link, page)):
-            return self.find(new_address)
+        for pointer in _POINTER.finditer(page.text):
+            if pointer["anchor"] == anchor:
+                return self._follow(pointer, page)
         suggestion = _suggest(anchor, page.sections)
         raise ManualError(f"the page {page.name} has no section {anchor!r}; {suggestion}")
 
@@ -157,6 +166,12 @@ class Manual:
         if target is None:
             return None
         return f"{target.name}#{unquote(url.fragment)}" if url.fragment else target.name
+
+    def _follow(self, pointer: re.Match[str], page: ManualPage) -> ManualPlace:
+        link = pointer["link"]
+        if link and (new_address := self.address_of(link, page)):
+            return self.find(new_address)
+        return ManualPlace(page, page.section_at(pointer.start()))
 
     def _page_at(self, source: str) -> ManualPage | None:
         pages = (page for page in self.pages.values() if page.source.lower() == source.lower())

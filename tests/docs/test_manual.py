@@ -6,12 +6,13 @@ from pathlib import Path
 
 import pytest
 
+from raftviz.manual.pages import Manual, ManualError
 from tests.docs import development
 from tests.docs.blocks import SHELLS, run_page
 from tests.docs.generate import regenerated
 from tests.docs.inline import wrong_commands
 from tests.docs.links import broken_links
-from tests.docs.pages import Page, manual
+from tests.docs.pages import manual
 from tests.support.paths import ROOT
 
 each_page = pytest.mark.parametrize("page", manual(), ids=str)
@@ -41,9 +42,15 @@ def test_links_and_anchors_exist(page):
     assert list(broken_links(page)) == []
 
 
-def test_links_to_released_sections_still_lead_somewhere():
-    links = (line.split("#") for line in RELEASED_ANCHORS.read_text(encoding="utf-8").split())
-    lost = [(name, anchor) for name, anchor in links if anchor not in Page(ROOT / name).anchors]
+def test_raftviz_manual_opens_every_released_section():
+    """The command finds the headings and the pointers to which a link on GitHub leads."""
+    book = Manual()
+    lost = []
+    for address in RELEASED_ANCHORS.read_text(encoding="utf-8").split():
+        try:
+            book.find(address)
+        except ManualError:
+            lost.append(address)
     assert lost == [], 'keep each at a pointer: <a id="ANCHOR"></a>[TITLE](NEW PLACE)'
 
 

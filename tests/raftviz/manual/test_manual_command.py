@@ -56,6 +56,11 @@ def test_a_moved_section_is_found_by_its_old_address():
     assert manual("own-raft#clients").stdout == manual("json-protocol#clients").stdout != ""
 
 
+def test_a_merged_section_opens_the_section_that_has_its_anchor():
+    merged = manual("compatibility#from-commit-5d39f32")
+    assert merged.stdout.startswith("## Upgrading\n")
+
+
 @pytest.mark.parametrize(
     ("address", "error"),
     [
