@@ -56,6 +56,8 @@ class LessonPresentation:
     """Whether a tour or a named scene is presented, and no command of the user's has changed it."""
     is_at_end: bool = False
     """Whether a walkthrough has played its last line."""
+    experiment_start: int | None = None
+    """The last event of a named scene that the user has left. Next and back then move by stops."""
     is_challenge: bool = False
     allowed_moves: AllowedMoves | None = None
     """The rules of a challenge, while they are in force. No menu offers what they forbid."""

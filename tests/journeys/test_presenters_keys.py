@@ -157,7 +157,7 @@ def test_a_command_acts_on_the_revisited_scene_after_a_replay_that_is_not_drawn(
         audience.wait_for(LEFT_SCRIPT)
         assert audience.sent[1:] == ["kill 3", "pause 2"]
         assert (state.view.time, state.view.leader, state.selected) == (time, 1, 3)
-        press(audience, "n")
+        press(audience, "s")
         assert scene_of(audience) == 2
         press(audience, "n", "n")
         assert scene_of(audience) == 4
@@ -230,7 +230,7 @@ def test_a_command_that_affects_the_cluster_leaves_the_script(lecture, scene, co
     with lecture(scene) as audience:
         press(audience, command)
         assert audience.picture.shows(LEFT_SCRIPT)
-        press(audience, "n")
+        press(audience, "s")
         assert scene_of(audience) == scene
         press(audience, *["j"] * (3 - scene))
         assert scene_of(audience) == 3
@@ -246,12 +246,57 @@ def test_a_refusal_a_listing_or_an_undone_command_does_not_leave_it(lecture, key
         assert scene_of(audience) == 3
 
 
-def test_off_the_script_the_note_offers_space_while_time_is_frozen(lecture):
-    with lecture(2) as audience:
+def stop_after(audience, key):
+    audience.next(key)
+    settle(audience)
+    return audience.state.view.time, audience.lesson.caption.text
+
+
+def test_a_remote_plays_an_experiment_stop_by_stop_and_back_to_its_scene(lecture):
+    with lecture(1) as audience:
         press(audience, ":put x 1")
-        assert audience.picture.shows("Space lets time run, n returns to the scene")
-        press(audience, "Space")
-        audience.wait_for(f"{LEFT_SCRIPT}: n returns to the scene")
+        first = audience.state.view.time, audience.lesson.caption.text
+        second, third = stop_after(audience, "PgDn"), stop_after(audience, "PgDn")
+        assert "store x=1" in second[1]
+        assert "S1 commits index 2" in third[1]
+        assert stop_after(audience, "PgUp") == second
+        assert audience.picture.shows("s return to scene")
+        assert stop_after(audience, "PgDn") == third
+        assert [stop_after(audience, "PgUp") for _ in range(2)] == [second, first]
+        assert replays(audience) == 0
+        stop_after(audience, "PgUp")
+        assert (scene_of(audience), audience.state.past) == (1, None)
+        press(audience, "PgDn")
+        assert scene_of(audience) == 2
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("keys", [["n"], ["n", "n", "N"]], ids=["playing", "past"])
+def test_one_key_returns_from_an_experiment_at_once(lecture, keys):
+    with lecture(2) as audience:
+        press(audience, ":heal")
+        audience.press(*keys)
+        press(audience, "s")
+        audience.pause(1)
+        assert (scene_of(audience), audience.state.prompt.notice) == (2, "")
+        assert (audience.state.frozen, audience.state.past) == (True, None)
+
+
+@pytest.mark.thorough
+def test_back_finds_the_scene_after_an_undo_in_the_experiment(lecture):
+    with lecture(2) as audience:
+        press(audience, ":kill 3", ":kill 2", "Ctrl-U")
+        audience.wait_for("undid kill 2")
+        stop_after(audience, "N")
+        assert scene_of(audience) == 2
+
+
+@pytest.mark.thorough
+def test_an_undo_of_nothing_begins_no_experiment(lecture):
+    with lecture(0) as audience:
+        press(audience, "Ctrl-U")
+        audience.pause(1)
+        assert audience.state.lesson.experiment_start is None
 
 
 def test_only_the_presenters_change_of_members_is_answered_in_the_status_line(lecture):
@@ -264,12 +309,16 @@ def test_only_the_presenters_change_of_members_is_answered_in_the_status_line(le
         audience.wait_for("add 5 as learner +→ S5 is a learner")
 
 
-def test_next_does_not_overtake_the_events_of_a_command(lecture):
-    with lecture(2) as audience:
-        actions = audience.recorder.explorer.actions
+@pytest.mark.parametrize("keys", ["jj", "jjjN"], ids=["present", "revisited"])
+def test_next_does_not_overtake_a_command(lecture, keys):
+    with lecture(0) as audience:
+        press(audience, *keys)
+        state, actions = audience.state, audience.recorder.explorer.actions
+        time = state.view.time
         audience.recorder.call(lambda: (actions.press("heal"), actions.press("next")))
-        settle(audience)
-        assert scene_of(audience) == 2
+        audience.wait_for(LEFT_SCRIPT)
+        audience.wait_until(lambda: state.frozen and state.view.time > time)
+        assert (audience.lesson.scene_index, state.live.fault_count) == (1, 0)
         press(audience, "j")
         assert scene_of(audience) == 3
 
@@ -280,7 +329,7 @@ def test_a_command_ends_the_playback_of_a_scene(lecture):
         settle(audience)
         assert audience.picture.shows(LEFT_SCRIPT)
         assert audience.sent == ["timeout 2", "heal all"]
-        press(audience, "n", "n")
+        press(audience, "s", "n")
         assert scene_of(audience) == 3
 
 
@@ -290,6 +339,7 @@ def test_a_plain_script_that_fails_after_a_command_has_left_the_script(lecture):
         press(audience, ":kill 3", "n", "n")
         assert audience.picture.shows(LEFT_SCRIPT)
         assert not audience.picture.shows("did not follow")
+        assert audience.picture.shows("Space lets time run, n returns to the scene")
         press(audience, "n")
         assert audience.picture.shows(CAPTIONS[3])
 

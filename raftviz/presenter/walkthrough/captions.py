@@ -100,7 +100,7 @@ class Narration:
         run = playback.run
         has_lost_failure = self._walkthrough.ends_in_failure and run.over and playback.is_replaced
         if playback.has_left_script or has_lost_failure:
-            return self._usual_caption(self._note_off_script(is_over=run.over))
+            return self._usual_caption(self._note_off_script(playback))
         if run.position and run.failed and run.answer is not None:
             reason = self._state.sharing.paths.shown(run.answer.text.partition("\n")[0])
             return SceneCaption(f"The cluster did not follow the script: {reason}", is_error=True)
@@ -126,8 +126,8 @@ class Narration:
         how = "Press n to start." if self._state.has_keyboard else ""
         return SceneCaption(walkthrough.title, how)
 
-    def _note_off_script(self, *, is_over: bool) -> str:
-        if is_over:
+    def _note_off_script(self, playback: LivePlayback) -> str:
+        if playback.run.over or playback.experiment_start is not None:
             return f"{LEFT_SCRIPT}."
         if self._state.has_keyboard:
             space = "Space lets time run, " if self._state.frozen else ""

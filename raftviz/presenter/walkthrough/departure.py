@@ -29,6 +29,8 @@ class DepartureWatch:
         """Whether the user has given a command whose events have yet to arrive."""
         self.has_left = False
         """Whether the cluster is no longer the one that the scene's caption describes."""
+        self.last_on_script = 0 if view is None else view.sequence
+        """The sequence number of the last event before it left."""
 
     def apply(self, event: Event) -> None:
         what = event.what
@@ -56,6 +58,8 @@ class DepartureWatch:
             affects_cluster(command, is_frozen=self._is_frozen)
             for command in self._commands.values()
         )
+        if not self.has_left:
+            self.last_on_script = view.sequence
 
 
 def affects_cluster(command: Command | CommandError, *, is_frozen: bool) -> bool:

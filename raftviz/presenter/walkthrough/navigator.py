@@ -44,7 +44,7 @@ class WalkthroughHost(CaptionRoom, Protocol):
         """Cancel a group's work."""
 
     def cancel_travel(self) -> None:
-        """Cancel the user's seek in the past, if there is one."""
+        """Cancel the user's seek in the past, or wait for the next stop, if there is one."""
 
 
 class WalkthroughNavigator:
@@ -138,6 +138,13 @@ class WalkthroughNavigator:
         """Whether the screen shows the end of the script."""
         return self._shown_position == self._stops[-1] and not self._is_playing
 
+    @property
+    def experiment_start(self) -> int | None:
+        """The event after which next and back lead through the stops of the user's experiment."""
+        if self.playback is None or self._visits.shown is not None:
+            return None
+        return self.playback.experiment_start
+
     def _destination(self, playback: LivePlayback) -> int:
         """Return the position to which the presses have led."""
         visit = self._visits.shown
@@ -181,6 +188,7 @@ class WalkthroughNavigator:
             repeats_scene=is_seeking and self._finishes_scene,
             is_on_script=is_presented and not (playback and playback.has_left_script),
             is_at_end=is_at_rest and position == self._stops[-1],
+            experiment_start=self.experiment_start,
         )
 
     # --- Following the playback --------------------------------------------------------------
@@ -229,7 +237,8 @@ class WalkthroughNavigator:
     def next(self, *, one_command: bool = False) -> None:
         """Play the next scene or command. If one is being played, end it at once.
 
-        If the cluster has left the script, return to the scene instead.
+        If the cluster has left the script, return to the scene instead. In an experiment, the
+        screen does not pass the key for next on.
         """
         playback, visit = self.playback, self._visits.shown
         if playback is None or self.is_over:
@@ -282,9 +291,10 @@ class WalkthroughNavigator:
             self._go_to(self.playback, previous)
 
     def again(self) -> None:
-        """Return to the start, with a new cluster."""
+        """Return from an experiment to its scene, or else to the start, with a new cluster."""
         if self.playback is not None:
-            self._return_to(self.playback, 0)
+            position = 0 if self.experiment_start is None else self._live_position
+            self._return_to(self.playback, position)
 
     def jump(self) -> None:
         """Play the rest of the scene, or else the next scene, at once."""
@@ -407,6 +417,8 @@ class WalkthroughNavigator:
         playback = self.playback
         if playback is None:
             return (next_button("start"),)
+        if self.experiment_start is not None:
+            return back, Button("again", "s", "return to scene"), next_button("next stop")
         if self.is_over:
             return back, Button("again", "s", "start over")
         has_left_script = self._visits.shown is None and playback.has_left_script

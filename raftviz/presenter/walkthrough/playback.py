@@ -76,6 +76,14 @@ class LivePlayback:
         return is_leaving or self.has_left_script
 
     @property
+    def experiment_start(self) -> int | None:
+        """The last event of the named scene that the user has left, or is leaving; else None."""
+        is_leaving = self.must_return and bool(self._state.prompt.under_way)
+        if self._watch is None or not self._is_staged or not (self.has_left_script or is_leaving):
+            return None
+        return self._state.live.current_number(self._watch.last_on_script)
+
+    @property
     def is_intact(self) -> bool:
         """Whether a replay would lead to this cluster."""
         if self.run.failed or self.must_return:

@@ -66,6 +66,8 @@ class KeyRouter:
         key = KEYS_BY_NAME.get(name)
         if key is None or self._gestures.settle(name):
             return
+        if name in STORY_KEYS:
+            self._state.update_lesson()  # a command may have begun an experiment within this frame
         if name in _ARROWS_OF_REMOTE and self._moves_class(name):
             self.press(_ARROWS_OF_REMOTE[name])
         elif name in (*_THROUGH_THE_PAST, "replay") and self._lessons.is_away_from_scene:
@@ -80,6 +82,10 @@ class KeyRouter:
             self._gestures.open_menu(OfMove(name))
         elif name == "kill" and kills_leader(self._state):
             self._accept_invitation()
+        elif name == "next" and self._lessons.postpones_command:
+            self._lessons.after_return(partial(self.press, name))
+        elif name in STORY_KEYS and (start := self._state.lesson.experiment_start) is not None:
+            self._press_in_experiment(name, start)
         elif name in _LESSON_KEY_NAMES and (name not in STORY_KEYS or self._follows_lesson):
             self._lessons.press(name)
         elif key.command is None:
@@ -91,6 +97,13 @@ class KeyRouter:
     def _follows_lesson(self) -> bool:
         """Whether next and back belong to a lesson. In the past, they lead through its stops."""
         return self._panels.lesson is not None and not self._state.is_rewound
+
+    def _press_in_experiment(self, name: str, start: int) -> None:
+        """Move by one stop, as in free play. Before the first lies the walkthrough's scene."""
+        if name == "next":
+            self._story.go_on()
+        else:
+            self._story.go_back_in_experiment(start, leave=partial(self._lessons.press, "again"))
 
     def _press_in_revisit(self, name: str) -> None:
         """Execute a key that moves the picture, if the revisited picture is still the present."""

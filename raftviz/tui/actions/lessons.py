@@ -152,6 +152,12 @@ class LessonOpener:
         is_seeking = state.lesson.in_walkthrough and state.lesson.is_setting_up
         return (state.revisits_scene or is_seeking) and not state.is_read_only
 
+    @property
+    def postpones_command(self) -> bool:
+        """Whether a command of the user's waits for the cluster to reach that scene."""
+        command = self._state.prompt.last_command
+        return self.is_away_from_scene and command is not None and command.answer is None
+
     def after_return(self, action: Callable[[], object]) -> None:
         """Bring the cluster to the walkthrough's scene on screen, and then call ``action``."""
         if self._panels.walkthrough is not None:

@@ -68,6 +68,16 @@ class StoryActions:
         """Go back one stop. Freeze the present first, so that the story does not go on unseen."""
         self._seek(self._freeze_and_go_back())
 
+    def go_back_in_experiment(self, start: int, leave: Callable[[], object]) -> None:
+        """Go back one stop, or call ``leave`` if there is none after the event ``start``."""
+
+        async def go_back() -> None:
+            await self._freeze_and_go_back()
+            if self._state.past is None or self._travel.position <= start:
+                leave()
+
+        self._seek(go_back())
+
     async def _freeze_and_go_back(self) -> None:
         state = self._state
         can_freeze = state.view.settings.supports.time_control and not state.is_read_only

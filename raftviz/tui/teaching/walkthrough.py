@@ -68,6 +68,7 @@ class WalkthroughPanel(Panel):
 
     def cancel_travel(self) -> None:
         self.workers.cancel_group(self.app, "travel")
+        self.workers.cancel_group(self.app, "story")
 
     def fitted(self, statement: Statement) -> str:
         width, height = self.size
@@ -80,7 +81,8 @@ class WalkthroughPanel(Panel):
         command.
         """
         keys = list(reversed(self.navigator.buttons))
-        if self._walkthrough.is_staged and not self.navigator.is_over:
+        has_scene_ahead = self.navigator.experiment_start is None and not self.navigator.is_over
+        if self._walkthrough.is_staged and has_scene_ahead:
             keys.append(Button("hint", "m", "one command"))
         return keys
 

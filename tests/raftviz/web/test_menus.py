@@ -61,7 +61,8 @@ def leave_a_walkthrough_by_a_fault():
     phone.until(lambda: phone.shown["sheet"]["title"] and phone.highlighted == ["next"])
     assert "restart" not in keys(phone)
     phone.page.act("run", "kill 3")
-    phone.until(lambda: phone.highlighted == ["return"])
+    phone.until(lambda: "has left the script" in str(phone.shown["sheet"]))
+    assert phone.highlighted == ["next stop"]
     assert "n returns" not in str(phone.shown["sheet"])
     assert {"restart", "undo"} <= set(keys(phone)[:5])
 

@@ -10,7 +10,9 @@ from tests.journeys.test_presenters_keys import SCRIPT, SIZE
 from tests.raftviz.web.test_reload import Tab
 
 
-def test_a_command_at_an_earlier_scene_leaves_the_script_and_next_returns(tmp_path, monkeypatch):
+def test_a_command_at_an_earlier_scene_leaves_the_script_and_a_button_returns(
+    tmp_path, monkeypatch
+):
     with closing(Tab(tmp_path, monkeypatch)) as tab:
 
         def act(action, argument):
@@ -26,8 +28,8 @@ def test_a_command_at_an_earlier_scene_leaves_the_script_and_next_returns(tmp_pa
         assert tab.page.explorer.state.live.view.sequence == last_event
         sheet, buttons = act("run", "cut 1 2")
         assert "has left the script" in str(sheet)
-        assert buttons == ["back", "return"]
-        assert act("press", "next") == first
+        assert buttons == ["back", "return to scene", "next stop"]
+        assert act("press", "again") == first
 
 
 def test_heal_is_offered_at_an_earlier_scene_whose_partition_has_healed(tmp_path):

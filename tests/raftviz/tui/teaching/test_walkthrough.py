@@ -107,5 +107,5 @@ async def test_a_caption_is_withdrawn_when_the_cluster_leaves_the_script():
         await show(pilot)
         assert "S1 is down" not in text_of(pilot)
         lab.commands.clear()
-        assert "S1 is down" in await press(pilot, "n")
+        assert "S1 is down" in await press(pilot, "s")
         assert lab.commands[0] == "begin"
