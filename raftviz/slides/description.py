@@ -80,16 +80,14 @@ def _surroundings(diagram: Diagram) -> Iterator[str]:
         yield f"{client} asks {names[request.server]}: {request.text}, {request.result.text}."
     if diagram.tally is not None:
         yield from _tally(diagram.tally)
-    yield from (note.text for note in diagram.footnotes)
+    yield from (note.text for note in diagram.all_footnotes)
 
 
 def _arrow(arrow: DiagramArrow, hub: str, peer: str) -> str:
-    ends = {
-        ArrowHeads.TO_PEER: f"from {hub} to {peer}",
-        ArrowHeads.TO_HUB: f"from {peer} to {hub}",
-        ArrowHeads.BOTH: f"between {hub} and {peer}",
-    }
-    subject = f"{'The link' if arrow.is_faulty_link else 'A message'} {ends[arrow.heads]}"
+    if arrow.is_faulty_link:
+        return arrow.label.text
+    sender, receiver = (hub, peer) if arrow.heads is ArrowHeads.TO_PEER else (peer, hub)
+    subject = f"A message from {sender} to {receiver}"
     return f"{subject}: {arrow.label.text}." if arrow.label.text else f"{subject}."
 
 

@@ -44,7 +44,7 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
 def _without_traffic(diagram: Diagram) -> Diagram:
     """Leave out the messages and the clients."""
     links = tuple(arrow for arrow in diagram.arrows if arrow.is_faulty_link)
-    return replace(diagram, arrows=links, requests=())
+    return replace(diagram, arrows=links, omitted_messages=0, requests=())
 
 
 def deck_of(title: str, shots: Sequence[Shot]) -> Deck:

@@ -26,8 +26,8 @@ SKIPPED = "skipped"
 """The mark of an entry that the state machine did not execute."""
 
 
-def ranges(numbers: Iterable[int], shortest: int) -> str:
-    """Return sorted numbers as ``1 3–7``; a run of at least ``shortest`` becomes a range."""
+def runs_of(numbers: Iterable[int]) -> list[list[int]]:
+    """Divide sorted numbers into runs of consecutive ones."""
     runs: list[list[int]] = []
     previous = None
     for number in numbers:
@@ -35,8 +35,13 @@ def ranges(numbers: Iterable[int], shortest: int) -> str:
             runs.append([])
         runs[-1].append(number)
         previous = number
+    return runs
+
+
+def ranges(numbers: Iterable[int], shortest: int) -> str:
+    """Return sorted numbers as ``1 3–7``; a run of at least ``shortest`` becomes a range."""
     parts = []
-    for run in runs:
+    for run in runs_of(numbers):
         if len(run) >= shortest:
             parts.append(f"{run[0]}–{run[-1]}")
         else:

@@ -10,7 +10,7 @@ from typing import NamedTuple, assert_never
 from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import ServerId, Term
 from raft.core.value import value
-from raftviz.model.quorum import votes_of
+from raftviz.model.quorum import cluster_configuration, votes_of
 from raftviz.model.removal import is_member, removed_servers
 from raftviz.model.screen_parts import PARTS_WITH_LEASES, ScreenPart
 from raftviz.model.server_view import ServerView
@@ -203,7 +203,7 @@ def _face(
     return Face(
         id=server.id,
         term=server.term,
-        status=status_of(server),
+        status=_status_in(view, server),
         is_paused=server.process.paused,
         has_timer=_shows_timer(server),
         tally=tally_of(server, view),
@@ -268,6 +268,14 @@ def status_of(server: ServerView) -> CardStatus:
             return _follower_status(server)
         case _:
             assert_never(server.role)
+
+
+def _status_in(view: ClusterView, server: ServerView) -> CardStatus:
+    """Return a server's status. One that has yet to get a configuration may be a new learner."""
+    status = status_of(server)
+    if status is not CardStatus.FOLLOWER or server.configuration.voters:
+        return status
+    return CardStatus.LEARNER if server.id in cluster_configuration(view).learners else status
 
 
 def _follower_status(server: ServerView) -> CardStatus:

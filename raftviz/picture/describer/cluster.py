@@ -16,7 +16,7 @@ from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.links import faulty_links, partition_in
 from raftviz.picture.describer.logs import DescribedLogs
 from raftviz.picture.describer.majorities import tally_of_majorities
-from raftviz.picture.describer.messages import arrow_of, telling_flights
+from raftviz.picture.describer.messages import arrow_of, has_telling_flights, telling_flights
 from raftviz.picture.describer.notes import server_notes
 from raftviz.picture.describer.repairs import repairs_in
 from raftviz.picture.describer.requests import requests_in
@@ -70,6 +70,7 @@ class _Describer:
             is_about_logs=self._is_about_logs,
             sides=partition_in(focus, has_tally=self._majorities is not None),
             arrows=(*messages, *links.arrows),
+            omitted_messages=self._omitted_messages(),
             requests=requests_in(focus),
             tally=self._majorities and tally_of_majorities(self._majorities, focus),
             footnotes=(
@@ -82,6 +83,13 @@ class _Describer:
             has_fixed_order=lesson.is_figure,
             has_bare_terms=focus.reproduces_figure,
         )
+
+    def _omitted_messages(self) -> int:
+        """Return how many messages have no arrow. A figure that is not about any omits none."""
+        focus = self._focus
+        if self._flights or has_telling_flights(focus, shows_votes=bool(self._votes)):
+            return len(focus.view.flights) - len(self._flights)
+        return 0
 
     @cached_property
     def _is_about_logs(self) -> bool:

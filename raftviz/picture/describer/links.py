@@ -20,10 +20,7 @@ from raftviz.picture.figure.diagram import (
 )
 
 MAX_ARROWS = 6
-"""More faulty links are listed below the figure, where their arrows would hide each other."""
-MAX_ALIKE = 2
-"""More links with one long label are listed too, so that the label stands only once."""
-SHORT_LABEL = len("slow 100 ms")
+"""More blocked links are listed below the figure, where their lines would hide each other."""
 MAX_LISTED = 6
 """More links with one fault are only counted."""
 
@@ -60,41 +57,31 @@ def _label(side: Side) -> DiagramNote:
 
 
 def faulty_links(focus: Focus, *, has_messages: bool) -> FaultyLinks:
-    """Return the faulty links as arrows or, if those would tangle with messages, as notes."""
+    """Return the blocked links as lines, unless those would tangle, and other faults as notes."""
     if not focus.may_show(ScreenPart.FAULTS) or focus.reproduces_figure:
         return FaultyLinks([], [])
     faults = faults_of(focus.view)
     side_of = {server: group for group in groups_of(focus.view) for server in group}
     within_sides = [fault for fault in faults.links if side_of[fault.src] == side_of[fault.dst]]
-    degree = Counter(end for fault in within_sides for end in (fault.src, fault.dst))
-    uses = Counter(fault.descriptions[0] for fault in within_sides)
-    taken = set()
+    blocked = [fault for fault in within_sides if fault.is_blocked]
+    has_room = not has_messages and len(blocked) <= MAX_ARROWS
+    drawn = list({frozenset((each.src, each.dst)): each for each in blocked if has_room}.values())
+    degree = Counter(end for fault in drawn for end in (fault.src, fault.dst))
     arrows = []
-    listed = list(client_faults_of(focus.view))
-    for fault in within_sides:
-        pair = frozenset((fault.src, fault.dst))
-        label = fault.descriptions[0]
-        is_repetitive = uses[label] > MAX_ALIKE and len(label) > SHORT_LABEL
-        if has_messages or pair in taken or is_repetitive or len(within_sides) > MAX_ARROWS:
-            listed.append(fault)
-        else:
-            taken.add(pair)
-            arrows.append(_arrow(fault, is_from_hub=degree[fault.src] >= degree[fault.dst]))
+    for fault in drawn:
+        hub, peer = sorted((fault.src, fault.dst), key=lambda end: -degree[end])
+        (label,) = _notes([fault], focus)
+        arrows.append(DiagramArrow(hub, peer, ArrowHeads.NONE, label))
+    listed = [*client_faults_of(focus.view), *(each for each in within_sides if each not in drawn)]
     general = [DiagramNote(f"all links: {text}", NoteTone.WARNING) for text in faults.general]
-    return FaultyLinks(arrows, _footnotes(listed, focus) + general)
+    return FaultyLinks(arrows, _notes(listed, focus) + general)
 
 
 def _note(fault: LinkFault) -> DiagramNote:
     return DiagramNote(fault.descriptions[0], NoteTone.NO if fault.is_blocked else NoteTone.WARNING)
 
 
-def _arrow(fault: LinkFault, *, is_from_hub: bool) -> DiagramArrow:
-    hub, peer = (fault.src, fault.dst) if is_from_hub else (fault.dst, fault.src)
-    heads = ArrowHeads.TO_PEER if is_from_hub else ArrowHeads.TO_HUB
-    return DiagramArrow(hub, peer, ArrowHeads.BOTH if fault.is_mutual else heads, _note(fault))
-
-
-def _footnotes(faults: Sequence[LinkFault], focus: Focus) -> list[DiagramNote]:
+def _notes(faults: Sequence[LinkFault], focus: Focus) -> list[DiagramNote]:
     """Return a note for each kind of fault, such as ``links S1 → S2, S3–S4: cut``."""
     links_by_note = defaultdict(list)
     for fault in faults:

@@ -21,7 +21,7 @@ _KINDS_OF_REPLICATION = MessageKind.APPEND, MessageKind.APPEND_OK, MessageKind.A
 
 
 class _Claim(enum.IntEnum):
-    """How strongly a message claims the only arrow between two servers."""
+    """How strongly a message claims the only arrow from a hub to a peer."""
 
     NONE = 0
     ROUTINE = 1
@@ -30,8 +30,14 @@ class _Claim(enum.IntEnum):
     SUBJECT = 3
 
 
+def has_telling_flights(focus: Focus, *, shows_votes: bool) -> bool:
+    """Return whether some message is news, even if there are too many to draw."""
+    flights = focus.view.flights.values()
+    return any(_claim(flight, focus, shows_votes) > _Claim.ROUTINE for flight in flights)
+
+
 def telling_flights(focus: Focus, *, shows_votes: bool) -> list[Flight]:
-    """Return the most telling message between each pair of servers.
+    """Return the most telling message of the RPCs that each server has with each peer.
 
     A figure that ``shows_votes`` is about the election, and not about what its winner sends.
     """
@@ -47,7 +53,8 @@ def telling_flights(focus: Focus, *, shows_votes: bool) -> list[Flight]:
         return claims[flight.message_id], kind is LookKind.REFUSAL, kind, -flight.due
 
     drawable = (flight for flight in flights if claims[flight.message_id] >= least)
-    by_pair = {frozenset((each.src, each.dst)): each for each in sorted(drawable, key=rank)}
+    ranked = sorted(drawable, key=rank)
+    by_pair = {(_hub(each, focus), frozenset((each.src, each.dst))): each for each in ranked}
     chosen = by_pair.values()
     answered = {reply.dst for reply in chosen if not _look(reply, focus).is_request}
     # A request would share its line with the reply, so it stays only if the page is about it.
@@ -134,12 +141,19 @@ def arrow_of(flight: Flight, focus: Focus, *, has_logs: bool) -> DiagramArrow:
             label = DiagramNote(label.short or label.text, label.tone)
         return DiagramArrow(flight.src, flight.dst, ArrowHeads.TO_PEER, label, colour)
     is_exchange = look.is_routine and not focus.subject.has_message(flight.message)
-    if is_exchange and not (flight.held or focus.has_mark(LogMark.REPLIES)):
+    is_wanted = flight.held or focus.has_mark(LogMark.REPLIES)
+    if is_exchange and not is_wanted and _answers_heartbeat(flight, focus):
         label = DiagramNote("heartbeat" if focus.may_show(ScreenPart.ROLES) else "")
         return DiagramArrow(flight.dst, flight.src, ArrowHeads.TO_PEER, label, colour)
     return DiagramArrow(
         flight.dst, flight.src, ArrowHeads.TO_HUB, label_of(flight, look, focus), colour
     )
+
+
+def _answers_heartbeat(reply: Flight, focus: Focus) -> bool:
+    journal = focus.view.journal
+    request = journal.requests_by_reply().get(journal.in_flight[reply.message_id])
+    return request is not None and kind_of(request.message) is MessageKind.HEARTBEAT
 
 
 def _only_fills_empty_slots(flight: Flight, focus: Focus) -> bool:

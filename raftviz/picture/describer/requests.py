@@ -24,7 +24,7 @@ from raftviz.picture.content.requests import (
     waiting_forms,
 )
 from raftviz.picture.describer.focus import Focus
-from raftviz.picture.figure.diagram import DiagramNote, DiagramRequest, NoteTone
+from raftviz.picture.figure.diagram import ClientArrow, DiagramNote, DiagramRequest, NoteTone
 from raftviz.viewer.partition import Division
 
 MAX_REQUESTS = 3
@@ -74,8 +74,18 @@ def _request(operation: OperationView, focus: Focus, client: str) -> DiagramRequ
     text = request_forms(operation)[0]
     if serial := serial_of(operation):
         text += f" {serial_text(serial)}"
-    is_answered = bool(operation.replied_by)
-    return DiagramRequest(_server(operation), text, _result(operation, focus), is_answered, client)
+    result = _result(operation, focus)
+    return DiagramRequest(_server(operation), text, result, _arrow(operation), client)
+
+
+def _arrow(operation: OperationView) -> ClientArrow:
+    """Return the message that a request's result is about."""
+    attempt = operation.attempt
+    if operation.outcome is not None or attempt is None:
+        return ClientArrow.REPLY if operation.replied_by else ClientArrow.REQUEST
+    if attempt.loss is not None:
+        return ClientArrow.LOST_REPLY if attempt.is_reply_lost else ClientArrow.LOST_REQUEST
+    return ClientArrow.REPLY if refusal_labels(operation, attempt) else ClientArrow.REQUEST
 
 
 def _server(operation: OperationView) -> ServerId:

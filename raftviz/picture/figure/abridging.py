@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from raft.core.messages import ServerId
-from raftviz.picture.content.entries import ranges
+from raftviz.picture.content.entries import runs_of
 from raftviz.picture.figure.cards import request_text
 from raftviz.picture.figure.density import Density
 from raftviz.picture.figure.diagram import (
@@ -22,14 +22,14 @@ from raftviz.picture.figure.order import partition_in, side_number
 
 MAX_ROWS = 9
 """The most servers that all get a row of their own."""
-MAX_MERGED_NAME = 14
+MAX_MERGED_NAME = 16
 MAX_LISTED_LINKS = 4
 MAX_HUBS = 2
 """The most servers whose arrows have a trunk beside the rows."""
 
 
 def with_merged_rows(diagrams: Sequence[Diagram]) -> Sequence[Diagram]:
-    """Give servers one row, such as ``S2–10``, if their rows are equal on every page."""
+    """Give servers one row, such as ``S2–S10``, if their rows are equal on every page."""
     servers = sorted({server for diagram in diagrams for server in diagram.servers})
     if len(servers) <= MAX_ROWS:
         return diagrams
@@ -75,26 +75,45 @@ def _merged(diagram: Diagram, groups: dict[ServerId, list[ServerId]]) -> Diagram
 def _merged_server(server: DiagramServer, group: Sequence[ServerId]) -> DiagramServer:
     if len(group) == 1:
         return server
-    name = "S" + ranges(group, shortest=2).replace(" ", ", ")
+    name = _short_list(group)
     if len(name) > MAX_MERGED_NAME:
         name = f"{server.name} and {len(group) - 1} more"
-    return replace(server, name=name, timer=None)
+    return replace(server, name=name, timer=None, merged=tuple(group))
+
+
+def names_of_rows(rows: Sequence[ServerId], diagram: Diagram) -> str:
+    """List the servers of some rows. Those of merged rows are sorted in among the others."""
+    shown = {row: diagram.servers[row] for row in rows}
+    is_numbered = all(each.merged or each.name == f"S{row}" for row, each in shown.items())
+    if not (is_numbered and any(each.merged for each in shown.values())):
+        return ", ".join(each.name for each in shown.values())
+    return _short_list([server for row, each in shown.items() for server in each.merged or [row]])
+
+
+def _short_list(servers: Sequence[ServerId]) -> str:
+    """Return a list such as ``S1, S4, S6–S9``."""
+    runs = runs_of(sorted(servers))
+    return ", ".join(f"S{run[0]}–S{run[-1]}" if run[1:] else f"S{run[0]}" for run in runs)
 
 
 def untangled(diagram: Diagram, per_row: int) -> Diagram:
-    """Turn into footnotes the arrows that have no room beside rows. Messages come first."""
+    """Turn into footnotes the arrows that have no room beside rows, and notes in a client's way."""
     kept: list[DiagramArrow] = []
     links: dict[DiagramNote, list[str]] = {}
-    for arrow in sorted(diagram.arrows, key=lambda arrow: arrow.is_faulty_link):
+    faults = []
+    for arrow in diagram.arrows:
         if _have_room([*kept, arrow], per_row):
             kept.append(arrow)
+        elif arrow.is_faulty_link:
+            faults.append(arrow.label)
         else:
             links.setdefault(arrow.label, []).append(_link_name(arrow, diagram))
     notes = (
         DiagramNote(f"{label.text or 'message'}: {_listed(names)}", label.tone)
         for label, names in links.items()
     )
-    return replace(diagram, arrows=tuple(kept), footnotes=(*notes, *diagram.footnotes))
+    diagram = replace(diagram, arrows=tuple(kept), footnotes=(*notes, *faults, *diagram.footnotes))
+    return _with_notes_below(diagram, {request.server for request in diagram.requests})
 
 
 def _listed(links: Sequence[str]) -> str:
@@ -109,13 +128,7 @@ def _have_room(arrows: Sequence[DiagramArrow], per_row: int) -> bool:
 
 def _link_name(arrow: DiagramArrow, diagram: Diagram) -> str:
     hub, peer = diagram.servers[arrow.hub].name, diagram.servers[arrow.peer].name
-    match arrow.heads:
-        case ArrowHeads.TO_PEER:
-            return f"{hub} → {peer}"
-        case ArrowHeads.TO_HUB:
-            return f"{peer} → {hub}"
-        case ArrowHeads.BOTH:
-            return f"{hub}–{peer}"
+    return f"{hub} → {peer}" if arrow.heads is ArrowHeads.TO_PEER else f"{peer} → {hub}"
 
 
 def with_short_arrows(diagram: Diagram) -> Diagram:
@@ -130,7 +143,7 @@ def abridged(diagram: Diagram, density: Density) -> Diagram:
     if density.max_commands is not None and not diagram.is_unabridged:
         diagram = _with_fewer_commands(diagram, density.max_commands)
     if density.has_notes_below:
-        diagram = _with_notes_below(diagram)
+        diagram = _with_notes_below(_with_requests_below(diagram), diagram.servers)
     if density.max_indexes is not None and not diagram.is_unabridged:
         diagram = _with_fewer_indexes(diagram, density.max_indexes)
     return diagram
@@ -172,18 +185,31 @@ def _with_commands_at(indexes: set[int], log: DiagramLog) -> DiagramLog:
     return replace(log, entries=entries)
 
 
-def _with_notes_below(diagram: Diagram) -> Diagram:
-    """Turn the servers' notes and the clients' requests into footnotes."""
-    names: dict[DiagramNote, list[str]] = {}
-    for server in diagram.servers.values():
+def _with_notes_below(diagram: Diagram, rows: Collection[ServerId]) -> Diagram:
+    """Turn the notes of some rows into footnotes, also where other rows repeat them."""
+    rows_by_note: dict[DiagramNote, list[ServerId]] = {}
+    moved = {note for row in rows for note in diagram.servers[row].notes}
+    servers = {}
+    for row, server in diagram.servers.items():
+        kept = tuple(note for note in server.notes if note not in moved)
+        servers[row] = replace(server, notes=kept)
         for note in server.notes:
-            names.setdefault(note, []).append(server.name)
-    notes = [DiagramNote(f"{', '.join(names[note])}: {note.text}", note.tone) for note in names]
+            if note in moved:
+                rows_by_note.setdefault(note, []).append(row)
+    notes = (
+        DiagramNote(f"{names_of_rows(noted, diagram)}: {note.text}", note.tone)
+        for note, noted in rows_by_note.items()
+    )
+    return replace(diagram, servers=servers, footnotes=(*notes, *diagram.footnotes))
+
+
+def _with_requests_below(diagram: Diagram) -> Diagram:
+    """Turn the clients' requests into footnotes."""
+    notes = []
     for request in diagram.requests:
         asked = f"{request_text(request)} → {diagram.servers[request.server].name}"
         notes.append(DiagramNote(f"{asked}: {request.result.text}", request.result.tone))
-    servers = {server: replace(shown, notes=()) for server, shown in diagram.servers.items()}
-    return replace(diagram, servers=servers, requests=(), footnotes=(*notes, *diagram.footnotes))
+    return replace(diagram, requests=(), footnotes=(*notes, *diagram.footnotes))
 
 
 def _with_fewer_indexes(diagram: Diagram, count: int) -> Diagram:

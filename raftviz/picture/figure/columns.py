@@ -48,8 +48,8 @@ class RowColumns:
             server: client_box(pen, requests, is_stacked=density.stacks_notes)
             for server, requests in self._requests.items()
         }
-        in_the_way = self._clients if density.is_tight else diagram.servers
-        self._clients_left = x + widest(self._notes[each] for each in in_the_way) + _CLIENT_ARROW
+        in_the_way = 0 if density.is_tight else widest(self._notes.values())
+        self._clients_left = x + in_the_way + _CLIENT_ARROW
         self.width = x + widest(self._notes.values())
         if self._clients:
             self.width = max(self.width, self._clients_left + widest(self._clients.values()))
@@ -112,13 +112,14 @@ class RowColumns:
     def _client(self, server: ServerId) -> str:
         """Return a client, and the arrow between it and the end of its server's row."""
         shown = self.diagram.servers[server]
-        ends_with_log = not (shown.notes or any(shown.values.values()))
-        after_notes = self._left_of_notes(server) + self._notes[server].width
-        end = self._end_of_log(shown) if ends_with_log else after_notes
+        end = self._end_of_log(shown)
+        for title, (_, middle) in self._values.items():
+            if value := self._value(shown, title):
+                end = middle + value.width / 2
         return self._clients[server].at(self._clients_left, 0) + self._pen.client_arrow(
             client=FigurePoint(self._clients_left - WORD_GAP / 2, 0),
             server=FigurePoint(end + WORD_GAP, 0),
-            is_answered=self._requests[server][-1].is_answered,
+            arrow=self._requests[server][-1].arrow,
         )
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from raft.core.messages import ServerId
+from raftviz.model.text.nouns import plural
 
 SUBSCRIPT = re.compile(r"(?<=\bC)_(old,new|old|new)\b")
 
@@ -132,6 +133,8 @@ class DiagramServer:
     values: Mapping[str, str] = field(default_factory=dict)
     """By the title of their column, such as ``matchIndex`` or ``state``."""
     notes: tuple[DiagramNote, ...] = ()
+    merged: tuple[ServerId, ...] = ()
+    """The servers that share the row, if there are several."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,24 +150,34 @@ class ArrowHeads(Enum):
 
     TO_PEER = auto()
     TO_HUB = auto()
-    BOTH = auto()
+    NONE = auto()
+    """A blocked link, which must not look like a message."""
 
 
 @dataclass(frozen=True, slots=True)
 class DiagramArrow:
-    """A message or a faulty link. A figure has at most one for each pair of servers."""
+    """A message or a blocked link. A figure has at most one for each hub and peer."""
 
     hub: ServerId
     """The end that several arrows may share: for a request and its reply, the request's sender."""
     peer: ServerId
     heads: ArrowHeads
     label: DiagramNote
-    colour: int | None = None
-    """None for a faulty link, which is dashed and has the colour of its label."""
+    colour: int = 0
 
     @property
     def is_faulty_link(self) -> bool:
-        return self.colour is None
+        """Whether it is dashed, and has the colour of its label, which names the link."""
+        return self.heads is ArrowHeads.NONE
+
+
+class ClientArrow(Enum):
+    """The latest message between a client and a server."""
+
+    REQUEST = auto()
+    REPLY = auto()
+    LOST_REQUEST = auto()
+    LOST_REPLY = auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,8 +187,7 @@ class DiagramRequest:
     server: ServerId
     text: str
     result: DiagramNote
-    is_answered: bool = False
-    """Whether the arrow points back at the client."""
+    arrow: ClientArrow = ClientArrow.REQUEST
     client: str = ""
     """The client's name, such as ``A``, if the page tells clients apart."""
 
@@ -219,6 +231,8 @@ class Diagram:
     sides: tuple[DiagramSide, ...] = ()
     """Empty unless the network is partitioned."""
     arrows: tuple[DiagramArrow, ...] = ()
+    omitted_messages: int = 0
+    """How many messages in flight have no arrow, if the figure is about messages."""
     requests: tuple[DiagramRequest, ...] = ()
     tally: DiagramTally | None = None
     footnotes: tuple[DiagramNote, ...] = ()
@@ -231,6 +245,15 @@ class Diagram:
     """Whether a box says ``3``, as in the paper, instead of ``t3``."""
     is_unabridged: bool = False
     """Whether every row and index is drawn, however small that makes the text."""
+
+    @property
+    def all_footnotes(self) -> tuple[DiagramNote, ...]:
+        """The footnotes, and the count of the omitted messages."""
+        if not self.omitted_messages:
+            return self.footnotes
+        noun = plural(self.omitted_messages, "message")
+        omitted = f"not drawn: {self.omitted_messages} {noun} in flight"
+        return *self.footnotes, DiagramNote(omitted, NoteTone.DIM)
 
     @property
     def logs(self) -> list[DiagramLog]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from raftviz.picture.figure.abridging import names_of_rows
 from raftviz.picture.figure.diagram import (
     Diagram,
     DiagramMajority,
@@ -31,6 +32,8 @@ from raftviz.picture.figure.pen import DrawnSign, FigurePoint, Pen
 MAX_VOTERS = 9
 """The most voters that a tally names. Of more, it gives only the count."""
 LINE_GAP = 4
+FOOTER_GAP = 12
+"""The space between the servers and the footer."""
 _NOTE_GAP = 2 * GAP
 _VOTER_HEIGHT, _VOTER_GAP = 22, 4
 _SAMPLE_WIDTH, _SAMPLE_HEIGHT = 22, 16
@@ -41,7 +44,7 @@ def footer_of(pen: Pen, diagram: Diagram, legend_of_sides: Iterable[Graphic] = (
     """Return what stands below the servers."""
     lines = [
         _tally(pen, diagram.tally) if diagram.tally else NOTHING,
-        *_flowed(map(pen.note, diagram.footnotes)),
+        *_flowed(map(pen.note, diagram.all_footnotes)),
         *_flowed(legend_of_sides),
         beside(_legend(pen, diagram), _NOTE_GAP),
     ]
@@ -65,7 +68,7 @@ def partition_legend(pen: Pen, diagram: Diagram, order: ServerOrder) -> Iterator
     sample = Graphic(_SAMPLE_WIDTH, LINE_HEIGHT, dashes)
     yield beside([sample, pen.text("partition", pen.colours.bad)])
     for side in diagram.sides:
-        names = ", ".join(diagram.servers[server].name for server in side.servers)
+        names = names_of_rows(side.servers, diagram)
         if side.label is not None:
             yield pen.note(DiagramNote(f"{names}: {side.label.text}", side.label.tone))
         elif is_scattered(partition_in(diagram), order):

@@ -16,6 +16,8 @@ MAX_WIDTH = 932
 """The widest figure whose text a slide shows at full size."""
 MIN_SCALE = 14 / FONT_SIZE
 """How far a slide may shrink a figure before its text is too small."""
+MAX_SCALE = 22 / FONT_SIZE
+"""How far a slide enlarges a figure if it has the room."""
 
 _REGULAR = {
     0.23: "'ijl\N{RIGHT SINGLE QUOTATION MARK}",

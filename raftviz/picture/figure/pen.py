@@ -13,6 +13,7 @@ from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.diagram import (
     SUBSCRIPT,
     ArrowHeads,
+    ClientArrow,
     DiagramArrow,
     DiagramNote,
     NoteTone,
@@ -159,9 +160,9 @@ class Pen:
         """Return an arrow without its label. ``points`` lead from the hub to the peer."""
         colour = self._colour_of_arrow(arrow)
         svg = self.line(points, colour, is_dashed=arrow.is_faulty_link)
-        if arrow.heads is not ArrowHeads.TO_HUB:
+        if arrow.heads is ArrowHeads.TO_PEER:
             svg += _arrowhead(points[-2], points[-1], colour)
-        if arrow.heads is not ArrowHeads.TO_PEER:
+        elif arrow.heads is ArrowHeads.TO_HUB:
             svg += _arrowhead(points[1], points[0], colour)
         return svg
 
@@ -171,13 +172,16 @@ class Pen:
         return self.on_paper(self.note(arrow.label, colour, MAX_LABEL_WIDTH))
 
     def _colour_of_arrow(self, arrow: DiagramArrow) -> str:
-        if arrow.colour is None:
+        if arrow.is_faulty_link:
             return self.colour_of(arrow.label.tone)
         return self.colours.of_term(arrow.colour).full
 
-    def client_arrow(self, client: FigurePoint, server: FigurePoint, *, is_answered: bool) -> str:
-        start, end = (server, client) if is_answered else (client, server)
-        return self.line([start, end], self.colours.ink) + _arrowhead(start, end, self.colours.ink)
+    def client_arrow(self, client: FigurePoint, server: FigurePoint, arrow: ClientArrow) -> str:
+        is_reply = arrow in (ClientArrow.REPLY, ClientArrow.LOST_REPLY)
+        is_lost = arrow in (ClientArrow.LOST_REQUEST, ClientArrow.LOST_REPLY)
+        start, end = (server, client) if is_reply else (client, server)
+        colour = self.colours.bad if is_lost else self.colours.ink
+        return self.line([start, end], colour, is_dashed=is_lost) + _arrowhead(start, end, colour)
 
     def ruled(self, graphic: Graphic, drop: float, colour: str) -> Graphic:
         """Return a text with a line that lies ``drop`` below its middle."""

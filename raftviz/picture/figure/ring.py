@@ -15,7 +15,7 @@ from raftviz.picture.figure.diagram import (
     NoteTone,
     ServerLook,
 )
-from raftviz.picture.figure.footer import LINE_GAP, footer_of
+from raftviz.picture.figure.footer import FOOTER_GAP, footer_of
 from raftviz.picture.figure.graphic import (
     CENTRE,
     GAP,
@@ -25,6 +25,7 @@ from raftviz.picture.figure.graphic import (
     beside,
     stacked,
     tallest,
+    widened,
     widest,
 )
 from raftviz.picture.figure.metrics import LINE_HEIGHT
@@ -40,6 +41,8 @@ _LABEL_SHARES = 0.5, 0.6, 0.4, 0.7, 0.3
 """How far along its arrow a label may stand, the best first."""
 _BARE_ARROW = 18
 """How much of each end of an arrow a label leaves visible."""
+_LANE_OFFSET = 12
+"""How far each of two arrows between the same servers lies from the middle."""
 _SAMPLES = 24
 """The number of points of an arrow that are tested for what lies in its way."""
 
@@ -81,7 +84,7 @@ class RingLayout:
     def __init__(
         self, pen: Pen, diagrams: Sequence[Diagram], order: ServerOrder, span: FigurePoint
     ) -> None:
-        page_cards = [_cards_of(pen, diagram) for diagram in diagrams]
+        page_cards = _cards_of(pen, diagrams)
         self._card_width = widest(card for each in page_cards for card in each.values())
         self._seat(diagrams, order, span)
         self._pages = [
@@ -116,7 +119,7 @@ class RingLayout:
         self._bottom = max(part.middle.y + part.graphic.height / 2 for part in parts)
         self.width = max(right - left, widest(self._footers))
         self._left = (left + right - self.width) / 2
-        footer = tallest(self._footers) + 2 * LINE_GAP if any(self._footers) else 0
+        footer = tallest(self._footers) + FOOTER_GAP if any(self._footers) else 0
         self.height = self._bottom - self._top + footer
 
     def pages(self) -> list[str]:
@@ -124,7 +127,7 @@ class RingLayout:
         pages = []
         for page, footer in zip(self._pages, self._footers, strict=True):
             ring = Graphic(svg=page.svg(self._top, self._bottom)).at(-self._left, -self._top)
-            y = self._bottom - self._top + 2 * LINE_GAP + footer.height / 2
+            y = self._bottom - self._top + FOOTER_GAP + footer.height / 2
             pages.append(ring + footer.at(self.width / 2, y, CENTRE))
         return pages
 
@@ -169,14 +172,17 @@ class _RingPage:
             self._lines += self._pen.client_arrow(
                 client=client.edge_towards(card.middle),
                 server=card.edge_towards(spot),
-                is_answered=requests[-1].is_answered,
+                arrow=requests[-1].arrow,
             )
 
     def _add_arrows(self) -> None:
         paths = []
+        pairs = {(arrow.hub, arrow.peer) for arrow in self._diagram.arrows}
         for arrow in self._diagram.arrows:
             hub, peer = self._servers[arrow.hub], self._servers[arrow.peer]
             start, end = hub.edge_towards(peer.middle), peer.edge_towards(hub.middle)
+            if (arrow.peer, arrow.hub) in pairs:
+                start, end = _shifted([start, end], start, end, _LANE_OFFSET)
             points = [_between(start, end, step / _SAMPLES) for step in range(_SAMPLES + 1)]
             is_blocked = any(part.covers(point) for part in self.parts for point in points)
             if is_blocked or math.dist(start, end) < _BARE_ARROW:
@@ -227,6 +233,15 @@ def _label_spots(
             yield spot
 
 
+def _shifted(
+    points: Iterable[FigurePoint], start: FigurePoint, end: FigurePoint, distance: float
+) -> list[FigurePoint]:
+    """Move points to the left of the direction from ``start`` to ``end``."""
+    share = distance / math.dist(start, end)
+    across, down = share * (end.y - start.y), share * (start.x - end.x)
+    return [FigurePoint(x + across, y + down) for x, y in points]
+
+
 def _between(start: FigurePoint, end: FigurePoint, share: float) -> FigurePoint:
     return FigurePoint(start.x + share * (end.x - start.x), start.y + share * (end.y - start.y))
 
@@ -251,25 +266,37 @@ def _stretched(values: Sequence[float], span: float) -> list[float]:
     return [span * ((value - low) / (high - low) - 0.5) for value in values]
 
 
-def _cards_of(pen: Pen, diagram: Diagram) -> dict[ServerId, Graphic]:
-    """Return a page's cards, all of one size."""
-    contents = {server: _card_content(pen, shown) for server, shown in diagram.servers.items()}
-    has_timers = any(server.timer is not None for server in diagram.servers.values())
+def _cards_of(pen: Pen, diagrams: Sequence[Diagram]) -> list[dict[ServerId, Graphic]]:
+    """Return each page's cards. All have one size, so that the names keep their places."""
+    servers = [server for diagram in diagrams for server in diagram.servers.values()]
+    text_width = widest(_card_content(pen, server, 0) for server in servers)
+    text_height = tallest(_card_content(pen, server, text_width) for server in servers)
+    has_timers = any(server.timer is not None for server in servers)
     padding = cards.CARD_PADDING + (cards.TIMER_ROOM if has_timers else 0)
-    width = max(MIN_CARD_WIDTH, widest(contents.values()) + 2 * cards.CARD_PADDING)
-    height = max(MIN_CARD_HEIGHT, tallest(contents.values()) + padding)
-    return {
-        server: cards.card(pen, shown, contents[server], width, height)
-        for server, shown in diagram.servers.items()
-    }
+    width = max(MIN_CARD_WIDTH, text_width + 2 * cards.CARD_PADDING)
+    height = max(MIN_CARD_HEIGHT, text_height + padding)
+
+    def card_of(server: DiagramServer) -> Graphic:
+        return cards.card(pen, server, _card_content(pen, server, text_width), width, height)
+
+    return [
+        {server: card_of(shown) for server, shown in diagram.servers.items()}
+        for diagram in diagrams
+    ]
 
 
-def _card_content(pen: Pen, server: DiagramServer) -> Graphic:
-    """Return a card's lines. On a leader's dark card, all have one colour."""
+def _card_content(pen: Pen, server: DiagramServer, width: float) -> Graphic:
+    """Return a card's lines. The term follows the role if ``width`` allows that.
+
+    On a leader's dark card, all lines have one colour.
+    """
     ink = cards.ink_of(pen, server)
     title = beside([cards.name_of(pen, server), cards.role_of(pen, server)], cards.CARD_PADDING)
     values = [pen.text(f"{name}: {value}", ink) for name, value in server.values.items() if value]
+    facts = beside([cards.facts_of(pen, server), *values], GAP)
     notes = [
         pen.note(note, ink if server.look is ServerLook.LEADER else "") for note in server.notes
     ]
-    return stacked([title, beside([cards.facts_of(pen, server), *values], GAP), *notes])
+    if title.width + cards.CARD_PADDING + facts.width > width:
+        return stacked([title, facts, *notes])
+    return stacked([beside([widened(title, width - facts.width), facts], gap=0), *notes])

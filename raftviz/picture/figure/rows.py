@@ -12,7 +12,7 @@ from raftviz.picture.figure.abridging import abridged, untangled
 from raftviz.picture.figure.columns import RowColumns
 from raftviz.picture.figure.density import Density
 from raftviz.picture.figure.diagram import Diagram, DiagramNote, DiagramServer, NoteTone
-from raftviz.picture.figure.footer import LINE_GAP, footer_of, partition_legend
+from raftviz.picture.figure.footer import FOOTER_GAP, footer_of, partition_legend
 from raftviz.picture.figure.graphic import (
     CENTRE,
     GAP,
@@ -25,7 +25,7 @@ from raftviz.picture.figure.graphic import (
     widest,
 )
 from raftviz.picture.figure.logs import LogColumns, numbered_indexes
-from raftviz.picture.figure.metrics import LINE_HEIGHT
+from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_SCALE, MAX_WIDTH
 from raftviz.picture.figure.order import (
     ServerOrder,
     borders_of,
@@ -42,15 +42,20 @@ MAX_ROWS_OF_TWO_ARROWS = 6
 """With more rows, each has room for the end of only one arrow."""
 MAX_LABELLED_BORDERS = 2
 """If partitions divide the rows in more places, the footer takes the labels of the sides."""
-_LABELLED_BORDER, _PLAIN_BORDER = 22, 4
-"""The height that the line of a partition takes."""
+_LABELLED_GAP, _PLAIN_GAP = 24, 9
+"""The gap between two rows that the line of a partition needs."""
+_MAX_GAP_GROWTH = 12
+_ROOMY_CARD_HEIGHT = 32
 _BARE_BORDER = 30
 """How much of each end of that line its labels leave visible."""
 _BOX_PADDING = 4
 _TRUNK_GAP = 9
 _ARROW_TIP = 20
 """The length of an arrow between its label and a card."""
+_PARTITION = DiagramNote("partition", NoteTone.BAD)
 _INDEX_HEADING = "log index"
+_HEADING_RISE = HEADING_HEIGHT - LINE_HEIGHT / 2 + ROW_GAP / 2
+"""How far the middle of the headings lies above a page's first row."""
 
 
 class RowsLayout:
@@ -74,19 +79,34 @@ class RowsLayout:
         self._order = order
         per_row = 2 if len(order) <= MAX_ROWS_OF_TWO_ARROWS else 1
         diagrams = [untangled(diagram, per_row) for diagram in diagrams]
+        self._partition_name = pen.on_paper(pen.note(_PARTITION))
         self._place_cards(diagrams)
         groups = [diagrams] if shares_columns else [[diagram] for diagram in diagrams]
         self._columns = [each for group in groups for each in self._fitted(group, densities)]
         self._diagrams = diagrams = [columns.diagram for columns in self._columns]
-        self._borders = {
-            lower for each in diagrams for _, lower in borders_of(partition_in(each), order)
-        }
-        self._footers = list(map(self._footer, diagrams))
-        self._place_rows(height)
-        rows_width = self._columns_left + max(columns.width for columns in self._columns)
-        borders = max(map(self._width_of_borders, diagrams))
-        self.width = max(rows_width, borders, widest(self._footers))
+        borders = [self._borders_in(diagram) for diagram in diagrams]
+        self._borders = set[ServerId]().union(*borders)
+        self._is_always_divided = all(each == self._borders for each in borders)
+        self._rows_width = self._columns_left + max(columns.width for columns in self._columns)
+        # A slide cannot enlarge a wide figure, so that one may be taller.
+        filled_height = height * min(1, max(self._rows_width / MAX_WIDTH, 1 / MAX_SCALE))
+        self._has_room_for_labels = len(self._borders) <= MAX_LABELLED_BORDERS
+        self._place_rows(height, filled_height)
+        is_cramped = self.height > height or self._card_height < _ROOMY_CARD_HEIGHT
+        if is_cramped and self._borders and not self._is_always_divided:
+            self._has_room_for_labels = False
+            self._place_rows(height, filled_height)
+        rows_width = max(map(self._right_end, diagrams, self._columns))
+        self.width = max(rows_width, *map(self._width_of_borders, diagrams), widest(self._footers))
         self._left = (self.width - rows_width) / 2
+
+    def _borders_in(self, diagram: Diagram) -> set[ServerId]:
+        """Return the servers below the lines of a page's partition."""
+        return {lower for _, lower in borders_of(partition_in(diagram), self._order)}
+
+    def _right_end(self, diagram: Diagram, columns: RowColumns) -> float:
+        name = self._partition_name.width if self._names_line_at_end(diagram) else 0
+        return self._columns_left + columns.width + name
 
     def _place_cards(self, diagrams: Sequence[Diagram]) -> None:
         """Find the left edge and the width of the cards."""
@@ -121,25 +141,33 @@ class RowsLayout:
         title = beside([name, cards.role_of(pen, server)], cards.CARD_PADDING)
         return title, cards.facts_of(pen, server)
 
-    def _place_rows(self, height: float) -> None:
-        """Find the middle of each row. The cards grow to fill ``height``."""
-        has_headings = any(columns.has_headings for columns in self._columns)
-        top = HEADING_HEIGHT if has_headings else 0
-        has_room_for_labels = len(self._borders) <= MAX_LABELLED_BORDERS
-        self._border_height = _LABELLED_BORDER if has_room_for_labels else _PLAIN_BORDER
-        footer = tallest(self._footers) + LINE_GAP if any(self._footers) else 0
-        room = height - top - len(self._borders) * self._border_height - footer
+    def _place_rows(self, height: float, filled_height: float) -> None:
+        """Find the middle of each row. The cards grow to fill ``height``, and then the gaps do.
+
+        A wider gap means a partition. If some page lacks that, all gaps have room for its line.
+        """
+        self._footers = list(map(self._footer, self._diagrams))
+        top = HEADING_HEIGHT if any(columns.has_headings for columns in self._columns) else 0
+        footer = tallest(self._footers) + FOOTER_GAP if any(self._footers) else 0
+        for_line = _LABELLED_GAP if self._has_room_for_labels else _PLAIN_GAP
+        divided = self._borders if self._is_always_divided else self._order
+        first, *others = self._order
+        gaps = {server: for_line if server in divided else ROW_GAP for server in others}
+        room = height - top - footer - sum(gaps.values())
         needs = self._needed_heights()
         self._card_height = self._largest_card(needs, room)
+        heights = {server: max(self._card_height, need) for server, need in needs.items()}
+        spare = room - sum(heights.values()) - (height - filled_height)
+        growth = max(0, min(spare / len(heights), _MAX_GAP_GROWTH))
+        self._gaps = {first: 0.0} | {server: gap + growth for server, gap in gaps.items()}
         self._middles: dict[ServerId, float] = {}
         self._tops: dict[ServerId, float] = {}
-        y: float = top
+        y = top + ROW_GAP / 2
         for server in self._order:
-            y += self._border_height if server in self._borders else 0
-            pitch = max(self._card_height, needs[server]) + ROW_GAP
-            self._tops[server], self._middles[server] = y, y + pitch / 2
-            y += pitch
-        self.height = y + footer
+            y += self._gaps[server]
+            self._tops[server], self._middles[server] = y, y + heights[server] / 2
+            y += heights[server]
+        self.height = y + ROW_GAP / 2 + footer
 
     def _needed_heights(self) -> dict[ServerId, float]:
         """Return the height of the tallest notes, client or arrows in each row."""
@@ -156,7 +184,7 @@ class RowsLayout:
         in_boxes = max(columns.logs.content_height for columns in self._columns) + _BOX_PADDING
         least = max(MIN_CARD_HEIGHT + (cards.TIMER_ROOM if has_timers else 0), in_boxes)
         for height in range(MAX_CARD_HEIGHT, int(least), -1):
-            if sum(max(height, need) + ROW_GAP for need in needs.values()) <= room:
+            if sum(max(height, need) for need in needs.values()) <= room - ROW_GAP:
                 return height
         return least
 
@@ -165,8 +193,9 @@ class RowsLayout:
         return list(map(self._page, self._diagrams, self._columns, self._footers))
 
     def _page(self, diagram: Diagram, columns: RowColumns, footer: Graphic) -> str:
-        heading = min(self._tops[each] for each in diagram.servers) - self._heading_rise(diagram)
+        heading = min(self._tops[each] for each in diagram.servers) - _HEADING_RISE
         bottom = max(2 * self._middles[each] - self._tops[each] for each in diagram.servers)
+        bottom += ROW_GAP / 2
         svg = columns.headings(bottom - heading).at(self._columns_left, heading)
         if numbered_indexes(diagram):
             svg += self._pen.dim(_INDEX_HEADING).at(self._columns_left, heading, RIGHT)
@@ -178,14 +207,8 @@ class RowsLayout:
             svg += self._card(shown).at(self._cards_left, y)
             svg += columns.row(server, self._card_height).at(self._columns_left, y)
         x = self._nearest_to((left + right) / 2, footer.width)
-        svg += footer.at(x, bottom + LINE_GAP + footer.height / 2, CENTRE)
+        svg += footer.at(x, bottom + FOOTER_GAP + footer.height / 2, CENTRE)
         return Graphic(svg=svg).at(self._left, 0)
-
-    def _heading_rise(self, diagram: Diagram) -> float:
-        """Return how far the middle of the headings lies above a page's first row."""
-        first = min(diagram.servers, key=self._order.index)
-        border = self._border_height if first in self._borders else 0
-        return border + HEADING_HEIGHT - LINE_HEIGHT / 2
 
     def _nearest_to(self, middle: float, width: float) -> float:
         """Return the nearest middle with which a part stays within the figure."""
@@ -198,20 +221,26 @@ class RowsLayout:
         return cards.card(self._pen, server, content, self._card_width, self._card_height)
 
     def _footer(self, diagram: Diagram) -> Graphic:
-        if not diagram.sides or self._labels_borders(diagram):
+        if not diagram.sides or self._labels_borders(diagram) or self._names_line_at_end(diagram):
             return footer_of(self._pen, diagram)
         return footer_of(self._pen, diagram, partition_legend(self._pen, diagram, self._order))
 
     def _labels_borders(self, diagram: Diagram) -> bool:
         """Return whether the lines of a partition can say what is above and below them."""
-        has_room = len(self._borders) <= MAX_LABELLED_BORDERS
-        return has_room and not is_scattered(partition_in(diagram), self._order)
+        return self._has_room_for_labels and not is_scattered(partition_in(diagram), self._order)
+
+    def _names_line_at_end(self, diagram: Diagram) -> bool:
+        """Return whether a partition needs only its name, which has room beside the rows."""
+        has_labels = any(side.label for side in diagram.sides)
+        has_one_line = len(self._borders_in(diagram)) == 1
+        has_room = self._rows_width + self._partition_name.width <= MAX_WIDTH
+        return has_one_line and has_room and not (has_labels or self._has_room_for_labels)
 
     def _border_labels(self, diagram: Diagram) -> dict[ServerId, Graphic]:
         """Return the label of each line of a partition, by the server below it."""
         partition, labels = partition_in(diagram), {}
         for number, (upper, lower) in enumerate(borders_of(partition, self._order)):
-            notes = [DiagramNote("partition", NoteTone.BAD)]
+            notes = [_PARTITION]
             # The line before this one has labelled the side above.
             neighbours = {"▼": lower} if number else {"▲": upper, "▼": lower}
             signs_by_label: dict[DiagramNote, str] = defaultdict(str)
@@ -235,9 +264,11 @@ class RowsLayout:
         width = max(right - left, self._width_of_borders(diagram))
         x = self._nearest_to((left + right) / 2, width)
         for lower, label in labels.items():
-            y = self._tops[lower] - self._border_height / 2
+            y = self._tops[lower] - self._gaps[lower] / 2
             svg += self._pen.partition(FigurePoint(x - width / 2, y), FigurePoint(x + width / 2, y))
             svg += label.at(x, y, CENTRE)
+            if self._names_line_at_end(diagram):
+                svg += self._partition_name.at(right, y)
         return svg
 
     def _arrows(self, diagram: Diagram) -> str:

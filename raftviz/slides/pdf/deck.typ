@@ -16,7 +16,7 @@
 #let (gap, max-gap) = (6pt, 16pt)
 #let column-gap = 24pt
 // A low picture gets this share of the spare height above it, and as much below it.
-#let share-of-spare = 0.2
+#let share-of-spare = 0.3
 
 #let title-sizes = (26pt, 24pt, 22pt, 20pt)
 #let max-title-height = height / 4
@@ -141,7 +141,7 @@
   let widest = calc.min(max-scale, calc.max(width / extent.width, beyond-margins))
   let tallest = tallest-body(slides, largest, width)
   let legible = calc.min(legible-scale, scale-above(min-text-height))
-  let for-prose = calc.max(scale-above(tallest), legible)
+  let for-prose = calc.max(scale-above(tallest + 2 * (max-gap - gap)), legible)
   let questions = slides.map(up-to-last-choice)
   let for-choices = questions.map(slide => scale-above(tallest-body((slide,), smallest, width)))
   let scale = calc.min(widest, for-prose, ..for-choices.filter(scale => scale >= min-scale))

@@ -242,7 +242,7 @@ def test_a_page_of_logs_draws_the_partition(deck):
 
 def test_a_page_of_logs_keeps_a_cut_link(deck):
     (page,) = deck("# @scene Cut\nfreeze\ncut 4 5", "--show", "logs")
-    assert [arrow.label.text for arrow in page.diagram.arrows] == ["cut"]
+    assert [arrow.label.text for arrow in page.diagram.arrows] == ["link S4–S5: cut"]
 
 
 @pytest.mark.thorough_variants

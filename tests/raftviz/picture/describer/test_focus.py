@@ -9,6 +9,7 @@ from raftviz.model.events import LogGuessed, RoleGuessed
 from raftviz.model.screen_parts import ScreenPart, marks_named
 from raftviz.picture.describer.cluster import diagram_of
 from raftviz.picture.describer.focus import Focus, usual_marks
+from raftviz.picture.figure.diagram import ArrowHeads, ClientArrow
 from raftviz.script.subject import resolve_subject
 from raftviz.slides.description import description_of
 from raftviz.viewer.screen import ScreenState
@@ -81,7 +82,7 @@ def test_a_routine_fact_appears_only_with_its_mark(mark, commands, words):
         (["pause 2"], "S2: paused follower"),
         (["clock 2 x2"], "clock ×2"),
         (["isolate 2"], "One side of the partition: S2, minority 1 of 5."),
-        (["cut 1 -> 2"], "The link from S1 to S2: cut."),
+        (["cut 1 -> 2"], "link S1 → S2: cut"),
         (["cut 1 -> client"], "link S1 → client: cut"),
         (["disk 2 slow 1s", "put x 1", "advance 15ms"], "~ not yet on disk"),
         (["loss all 10%"], "all links: 10% loss"),
@@ -104,6 +105,34 @@ def test_the_figure_of_a_joint_change_begins_with_the_last_entry_before_it():
     learners = "add 4 as learner", "step until s4.applied == 2", "add 5 as learner"
     change = "step until s5.applied == 3", "promote 4 5 by force", "step until s1.last_index == 4"
     assert figure("begin servers 3", *ELECT, *learners, *change).indexes == range(3, 5)
+
+
+def test_a_slow_link_is_a_footnote_and_a_cut_link_is_a_line_without_a_head():
+    diagram = figure(*ELECT, "delay 1 -> 2 40ms", "cut 3 -> 4", marks="")
+    (line,) = diagram.arrows
+    assert (line.heads, line.label.text) == (ArrowHeads.NONE, "link S3 → S4: cut")
+    assert [note.text for note in diagram.footnotes] == ["link S1 → S2: slow 40 ms"]
+
+
+def test_candidates_that_ask_each_other_have_all_their_requests():
+    diagram = figure("begin servers 4", "freeze", "timeout 1 4", marks="votes")
+    assert (len(diagram.arrows), diagram.omitted_messages) == (6, 0)
+
+
+def test_messages_that_would_tangle_are_counted():
+    lines = said("freeze", "timeout 1 2 3", marks="votes").splitlines()
+    assert lines[-1] == "not drawn: 12 messages in flight"
+
+
+def test_a_lost_reply_points_at_the_client():
+    commands = *ELECT, "cut 1 -> client", "put x 1", "advance 40ms"
+    (request,) = figure(*commands, marks="clients").requests
+    assert (request.result.text, request.arrow) == ("reply lost", ClientArrow.LOST_REPLY)
+
+
+def test_a_new_learner_is_no_follower_before_it_has_a_log():
+    added = figure("begin servers 3", *ELECT, "add 4 as learner", "step until s1.last_index == 2")
+    assert (added.servers[4].role, added.servers[4].term) == ("learner", "term 0")
 
 
 def test_a_request_is_drawn_while_it_is_news():

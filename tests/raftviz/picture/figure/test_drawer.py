@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import replace
+from itertools import pairwise
 
 import pytest
 
@@ -184,7 +185,7 @@ def top_down(svg):
             ["12 34", "14 23"],
             False,
             [
-                "S1 S2 - S3 S4 - partition",
+                "S1 S2 - partition S3 S4",
                 "S1 - S2 S3 - S4 - partition side: S1, S4 side: S2, S3",
             ],
         ),
@@ -208,6 +209,53 @@ def test_servers_keep_their_places_from_page_to_page(is_about_logs):
     assert (len({x for x, _ in middles}) == 1) == is_about_logs
 
 
+def test_a_long_note_on_one_page_moves_no_name_in_a_ring():
+    calm = diagram_of(*[None] * 4, is_about_logs=False)
+    noted = changed(calm, 2, notes=(DiagramNote("denied S4: voted for S1"),))
+    assert len({text(page, "S4").middle for page in drawn(calm, noted)}) == 1
+
+
+@pytest.mark.parametrize("rows", [3, 7])
+def test_a_page_without_a_partition_has_even_gaps(rows):
+    whole = diagram_of(*[log_of(1)] * rows)
+    divided = replace(whole, sides=sides_of("12 " + "34567"[: rows - 2]))
+    before, after = drawn(whole, divided)
+    middles = [text(before, f"S{server}").top for server in whole.servers]
+    gaps = [lower - upper for upper, lower in pairwise(middles)]
+    assert max(gaps) - min(gaps) < 1
+    assert "partition" in words(after)
+
+
+@pytest.mark.parametrize("is_about_logs", [True, False], ids=["rows", "ring"])
+def test_requests_that_cross_have_an_arrow_each(is_about_logs):
+    arrows = arrow(1, 2, "there"), arrow(2, 1, "back")
+    (svg,) = drawn(diagram_of(None, None, arrows=arrows, is_about_logs=is_about_logs))
+    assert len({line.middle for line in parts(svg, "polyline")}) == 2
+    assert {"there", "back"} <= set(words(svg).split())
+
+
+def test_a_blocked_link_has_no_arrowhead():
+    link = DiagramArrow(1, 2, ArrowHeads.NONE, DiagramNote("link S1–S2: cut"))
+    (svg,) = drawn(diagram_of(None, None, arrows=(link,)))
+    assert parts(svg, "polyline")
+    assert "<path" not in svg
+
+
+def test_a_clients_arrow_ends_on_the_log_and_not_on_a_note():
+    request = DiagramRequest(1, "put x=1", DiagramNote("waiting…"))
+    asked = diagram_of(log_of(1), log_of(1), requests=(request,))
+    (svg,) = drawn(changed(asked, 1, notes=(DiagramNote("votes: 1 of 2"),)))
+    (line,) = parts(svg, "polyline")
+    assert line.bottom < text(svg, "S1: votes: 1 of 2").top
+
+
+def test_a_side_lists_the_servers_of_merged_rows_in_order():
+    logs = [log_of(2 if server == 8 else 1) for server in range(1, 11)]
+    sides = DiagramSide((1, 2, 4, 6, 7, 8)), DiagramSide((3, 5, 9, 10))
+    (svg,) = drawn(diagram_of(*logs, sides=sides, has_fixed_order=True))
+    assert "side: S1–S2, S4, S6–S8" in words(svg)
+
+
 def test_a_partition_divides_a_ring_into_left_and_right():
     (svg,) = drawn(diagram_of(*[None] * 5, sides=sides_of("14 235"), is_about_logs=False))
     (line,) = parts(svg, "polyline")
@@ -226,13 +274,13 @@ def test_equal_rows_merge_only_above_nine_servers_and_only_if_they_stay_equal():
     assert len(re.findall(r"S\d", words(nine))) == 9
     before = diagram_of(*[log_of(1)] * 25)
     pages = drawn(before, changed(before, 25, log=log_of(2)))
-    assert list(map(words, pages)) == [f"log index 1 S1–24 t1 S25 t{term}" for term in (1, 2)]
+    assert list(map(words, pages)) == [f"log index 1 S1–S24 t1 S25 t{term}" for term in (1, 2)]
 
 
 def test_pages_of_many_servers_merge_their_own_rows_if_shared_ones_would_be_illegible():
     alike = diagram_of(*[log_of(1)] * 25)
     pages = drawn(*(changed(alike, server, log=log_of(2)) for server in alike.servers))
-    assert words(pages[4]) == "log index 1 S1–4, 6–25 t1 S5 t2"
+    assert words(pages[4]) == "log index 1 S1–S4, S6–S25 t1 S5 t2"
 
 
 def test_words_are_shortened_before_the_figure_outgrows_a_slide():
