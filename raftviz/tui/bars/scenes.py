@@ -29,7 +29,7 @@ class _Tab(NamedTuple):
 
 
 class ScenesBar(Panel):
-    """Shows the scenes' titles, or numbers where titles do not fit. A click goes to a scene."""
+    """Shows the titles of the scenes so far, and numbers for the rest. A click goes to a scene."""
 
     VERBATIM = True
     ALLOW_SELECT = False
@@ -58,7 +58,7 @@ class ScenesBar(Panel):
         """Draw the tabs, centred and joined by lines, and highlight the current scene."""
         palette = self.state.palette
         current = self._current()
-        tabs = _tabs(self._titles, max(current, 0), canvas.width)
+        tabs = _tabs(self._titles, current, canvas.width)
         has_room = _width(tabs) + len(tabs) <= canvas.width
         joint = JOINT * 2 if has_room else JOINT
         x = max((canvas.width - _width(tabs, len(joint))) // 2, 0)
@@ -81,6 +81,7 @@ class ScenesBar(Panel):
 def _tabs(titles: Sequence[str], current: int, width: int) -> list[_Tab]:
     """Return a tab for each scene of a walkthrough, with as many titles as fit in ``width``.
 
+    A scene after ``current`` has no title, which could answer the question on the screen.
     Scenes far from ``current`` are the first to shrink to a number, and then to be dropped.
     """
     # Of two scenes at the same distance, the later one counts as nearer.
@@ -90,7 +91,7 @@ def _tabs(titles: Sequence[str], current: int, width: int) -> list[_Tab]:
     for count in range(len(nearest), 0, -1):
         titled = nearest[:count]
         tabs = [
-            _Tab(scene, _label(scene, titles[scene], is_full=scene in titled))
+            _Tab(scene, _label(scene, titles[scene], is_full=scene in titled and scene <= current))
             for scene in sorted(nearest)
         ]
         if _width(tabs) <= width:

@@ -82,7 +82,7 @@ async def test_the_caption_describes_the_scene_that_was_played_last():
             assert not pilot.app.panels.cluster.display
             assert "S1 is down" not in await press(pilot, "s")
             assert not state.lesson.subject
-        await pilot.click(offset=(text_of(pilot).splitlines()[1].index("Return"), 1))
+        await pilot.click(offset=(text_of(pilot).splitlines()[1].index("2"), 1))
         assert "S1 is back." in await press(pilot)
 
 
