@@ -4,10 +4,15 @@ A lesson is a Markdown file that guides a reader through Raft on a live cluster.
 described in ``lessons/README.md``.
 """
 
-from raftviz.lesson.curriculum.core_path import load
-from raftviz.lesson.lesson import Advice, Lesson, LessonError, Outline, Question, Step
-from raftviz.lesson.library import after, names, outlines
-from raftviz.lesson.run import LessonRun, SceneError
+from typing import TYPE_CHECKING
+
+from raft.core.exports import exports
+
+if TYPE_CHECKING:
+    from raftviz.lesson.curriculum.core_path import load
+    from raftviz.lesson.lesson import Advice, Lesson, LessonError, Outline, Question, Step
+    from raftviz.lesson.library import after, names, outlines
+    from raftviz.lesson.run import LessonRun, SceneError
 
 __all__ = [
     "Advice",
@@ -23,3 +28,7 @@ __all__ = [
     "names",
     "outlines",
 ]
+
+__getattr__, __dir__ = exports(
+    __name__, __all__, ("lesson", "curriculum.core_path", "library", "run")
+)

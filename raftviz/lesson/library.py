@@ -13,8 +13,7 @@ from typing import NamedTuple
 from raftviz.api.options import LabOptions
 from raftviz.environment.text_file import KIB, TextError, text_of
 from raftviz.lesson.lesson import Lesson, LessonError, Outline
-from raftviz.lesson.parsing.front_matter import MAX_PLACE
-from raftviz.lesson.parsing.parser import outline, parse
+from raftviz.lesson.parsing.outline import MAX_PLACE, outline
 from raftviz.model.pace import StatedRate, rate_fields
 
 MAX_BYTES = 256 * KIB
@@ -95,6 +94,13 @@ def load(name: str, other_names: Collection[str] = ()) -> Lesson:
     and ``other_names``.
     """
     return parse(*find(name, other_names))
+
+
+def parse(name: str, text: str, file: str) -> Lesson:
+    """Return the lesson written in ``text``. Raises LessonError."""
+    from raftviz.lesson.parsing import parser  # slow to import, and outlines do without it
+
+    return parser.parse(name, text, file)
 
 
 def find(name: str, other_names: Collection[str] = ()) -> LessonFile:

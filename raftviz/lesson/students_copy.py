@@ -15,7 +15,7 @@ from raftviz.environment.toml_text import toml_lines
 from raftviz.lesson import library
 from raftviz.lesson.lesson import Advice, Step
 from raftviz.lesson.parsing.commands import SCENE_REFERENCE
-from raftviz.lesson.parsing.front_matter import FORMAT_WITH_COPIES, read_format
+from raftviz.lesson.parsing.formats import FORMAT_WITH_COPIES, read_format
 from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.parsing.sections import (
     FENCE,

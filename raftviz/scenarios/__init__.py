@@ -39,3 +39,8 @@ def title(name: str) -> str:
     """Return in one line what a scenario shows: its first comment. Raises KeyError."""
     lines = path(name).read_text(encoding="utf-8").splitlines()
     return next((line[2:] for line in lines if line.startswith("# ")), name)
+
+
+def heading(name: str) -> str:
+    """Return the part of a scenario's title that names the situation, and not its outcome."""
+    return title(name).partition(":")[0]

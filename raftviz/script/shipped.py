@@ -14,11 +14,6 @@ from raftviz.script.parser import options as option_words
 from raftviz.script.walkthrough import Walkthrough, parse_walkthrough
 
 
-def scenario_heading(name: str) -> str:
-    """Return the part of a scenario's title that names the situation, and not its outcome."""
-    return scenarios.title(name).partition(":")[0]
-
-
 def scenario_walkthrough(name: str, scene: int = 1) -> Walkthrough:
     """Return a walkthrough that starts its own cluster, and opens at a scene, counted from 1."""
     raw = scenarios.path(name).read_bytes()

@@ -12,7 +12,8 @@ from raftviz.commands.settings import SETTINGS, Setting
 from raftviz.lesson import Outline, Question, Step, library
 from raftviz.lesson.curriculum import core_path
 from raftviz.lesson.parsing import parser
-from raftviz.script.shipped import scenario_heading, scenario_walkthrough
+from raftviz.lesson.parsing.outline import outline as outline_of
+from raftviz.script.shipped import scenario_walkthrough
 from raftviz.text_search.glossary import Definition, definitions
 from raftviz.text_search.ranking import SearchPassage
 from raftviz.text_search.results import (
@@ -91,7 +92,7 @@ def _of_lesson(name: str) -> Iterator[SearchPassage]:
     """Yield the lesson as a whole, and its steps except for challenges and those of a quiz."""
     file = library.folder() / (name + library.SUFFIX)
     text = file.read_text(encoding="utf-8")
-    outline = parser.outline(name, text, file.name)
+    outline = outline_of(name, text, file.name)
     yield _of_outline(outline)
     if name == QUIZ:
         return
@@ -134,7 +135,7 @@ def _impartial(text: str, question: Question) -> str:
 def _of_walkthrough(name: str) -> Iterator[SearchPassage]:
     """Yield the walkthrough as a whole, without its outcome, and then its scenes."""
     walkthrough = scenario_walkthrough(name)
-    heading = scenario_heading(name)
+    heading = scenarios.heading(name)
     text = f"The whole walkthrough has {len(walkthrough.scenes)} scenes."
     result = SearchResult("walkthrough", heading, "", text, InWalkthrough(name))
     yield SearchPassage(result, (name,), heading)

@@ -8,17 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from functools import cache
 
-from raftviz.lesson.lesson import Lesson, Outline, Step
+from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.parsing.commands import MAX_COMMANDS
-from raftviz.lesson.parsing.front_matter import (
-    FORMAT_WITH_PASSAGES,
-    MAX_MINUTES,
-    MAX_PLACE,
-    read_format,
-    read_front_matter,
-)
+from raftviz.lesson.parsing.formats import FORMAT_WITH_PASSAGES, read_format
+from raftviz.lesson.parsing.front_matter import read_front_matter
 from raftviz.lesson.parsing.passages import with_passages
 from raftviz.lesson.parsing.sections import (
     refuse_control_characters,
@@ -27,28 +21,10 @@ from raftviz.lesson.parsing.sections import (
     split_front,
     split_sections,
 )
-from raftviz.lesson.parsing.steps import read_ids, read_question, read_steps
+from raftviz.lesson.parsing.steps import read_question, read_steps
 from raftviz.lesson.table import Source
-from raftviz.model.text.typography import visible
 
 MAX_STEPS = 50
-
-
-@cache
-def outline(name: str, text: str, file: str) -> Outline:
-    """Parse only the front matter, the headings and the ids. This is faster than ``parse``."""
-    source = Source(file, tuple(text.split("\n")))
-    front, end = split_front(source)
-    sections = split_sections(source, end)
-    return Outline(
-        name,
-        visible(front.needed_text("title")),
-        tuple(section.title for section in sections),
-        front.prose("topic") or "",
-        front.number("minutes", 0, 1, MAX_MINUTES),
-        front.number("place", 0, 1, MAX_PLACE),
-        tuple(read_ids(source, sections, read_format(front))),
-    )
 
 
 def step_texts(text: str, file: str) -> Iterator[Step]:

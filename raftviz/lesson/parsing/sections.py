@@ -21,6 +21,7 @@ HEADING = re.compile(r"##\s")
 FENCE = "```"
 FENCE_LINE = re.compile(r"```|\s+```[^`]*$")
 _CONTAINERS = re.compile(r"(?:\s*+(?:>|[-+*]\s|[0-9]++[.)]\s))*+")
+_ID_LINE = re.compile(r'id = "[a-z0-9-]+"')
 RULE = "---"
 _RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
 """The Markdown separator ``---``, and the forms into which autocorrection turns it."""
@@ -83,6 +84,16 @@ def split_block(source: Source, section: StepSection) -> tuple[Table, str]:
     opening = section.line + 1 + _first_content(section.lines)
     closing = section.line + start
     return source.toml(opening + 1, closing - 1), text
+
+
+def table_with_id(source: Source, section: StepSection) -> Table:
+    """Return a step's TOML block, or only its first line if that states the id, which is faster."""
+    if text_start(source, section):
+        first = section.line + 2 + _first_content(section.lines)
+        if _ID_LINE.fullmatch(source.lines[first - 1]):
+            return source.toml(first, first)
+    table, _ = split_block(source, section)
+    return table
 
 
 def text_start(source: Source, section: StepSection) -> int:

@@ -77,6 +77,8 @@ def normalize(line: str) -> str:
 
 def visible(prose: str) -> str:
     """Return prose without the tabs and zero-width characters that a screen would show escaped."""
+    if prose.isascii():
+        return prose.expandtabs(4)
 
     def if_spelling(hidden: re.Match[str]) -> str:
         return hidden[0] if is_spelling(prose, hidden.start()) else ""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from rich.text import Text
 from textual.app import ComposeResult
@@ -14,11 +14,12 @@ from textual.widgets.option_list import Option
 
 from raft.printable import printable
 from raftviz import scenarios
-from raftviz.lesson import LessonRun, Outline
 from raftviz.lesson.curriculum.listing import sections
-from raftviz.lesson.saved_progress import ProgressStore
-from raftviz.script.shipped import scenario_heading
 from raftviz.tui.screens.dialog import Dialog
+
+if TYPE_CHECKING:
+    from raftviz.lesson import LessonRun, Outline
+    from raftviz.lesson.saved_progress import ProgressStore
 
 MAX_QUESTION = 60
 """The most characters of a question that stands in for its step's title."""
@@ -92,7 +93,7 @@ class LessonsScreen(_ListScreen):
         rows.append(Option(Text("Walkthroughs", style="bold"), disabled=True))
         for name in scenarios.names():
             actions[len(rows)] = partial(play, name)
-            rows.append(_row(scenario_heading(name)))
+            rows.append(_row(scenarios.heading(name)))
         unfinished = [index for index, mark in marks.items() if mark != FINISHED]
         highlighted = min(unfinished or marks)
         super().__init__(rows, highlighted, choose=lambda index: actions[index]())

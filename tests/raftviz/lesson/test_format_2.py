@@ -4,7 +4,8 @@ import pytest
 
 from raftviz.lesson import LessonError
 from raftviz.lesson.ids import derive_ids
-from raftviz.lesson.parsing.parser import outline, parse
+from raftviz.lesson.parsing.outline import outline
+from raftviz.lesson.parsing.parser import parse
 from raftviz.script.subject import Subject, resolve_subject
 
 TASK = 'goal = "!s1.alive"\ntask = "Kill S1."\nsolution = ["kill 1"]'

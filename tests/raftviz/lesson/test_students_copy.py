@@ -10,7 +10,8 @@ import pytest
 from raftviz.exam.homework import HandIn
 from raftviz.lesson import LessonError, library
 from raftviz.lesson.homework import SavedAnswers
-from raftviz.lesson.parsing.parser import outline, parse
+from raftviz.lesson.parsing.outline import outline
+from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.quiz.questions import eligible
 from raftviz.lesson.students_copy import students_copy
 from raftviz.lesson.traits import traits_of
