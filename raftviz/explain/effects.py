@@ -1,4 +1,4 @@
-"""Finds out whether a write has taken effect, although its client has no answer."""
+"""Finds out whether, and how often, a write has taken effect, although its answer was lost."""
 
 from __future__ import annotations
 
@@ -49,6 +49,26 @@ def unknown_write_executed_by(
     return None
 
 
+def has_run_twice(retry: OperationView, view: ClusterView) -> bool:
+    """Return whether an answered write repeats one of unknown outcome, and both were executed."""
+    if retry.kind.is_read or not retry.is_answered or not view.settings.supports.known_rules:
+        return False
+    equal = equal_writes(retry, view)
+    tries = []
+    while equal and equal[-1].outcome is Outcome.UNKNOWN and _ended_before(equal[-1], retry):
+        tries.append(equal.pop())
+    if not tries:
+        return False
+    first = tries[-1]
+    if not all(_ended_before(other, first) for other in equal):
+        return False  # an entry may be that other write's
+    return any(_executions(server, first, after_index=0) > 1 for server in view.servers.values())
+
+
+def _ended_before(earlier: OperationView, later: OperationView) -> bool:
+    return earlier.outcome is not None and earlier.returned_in < later.invoked_in
+
+
 def _has_certain_effect(operation: OperationView, view: ClusterView) -> bool:
     """Return whether this is a user's write, which takes effect if a server executes it."""
     if operation.kind.is_read or operation.kind is OperationKind.CAS:
@@ -75,13 +95,17 @@ def _has_executed(
     server: ServerView, write: OperationView, view: ClusterView, *, after_index: int
 ) -> bool:
     """Return whether a server has executed a new entry with a command of this write alone."""
-    if equal_writes(write, view):
-        return False
+    return not equal_writes(write, view) and _executions(server, write, after_index=after_index) > 0
+
+
+def _executions(server: ServerView, write: OperationView, *, after_index: int) -> int:
+    """Return how many entries with a write's command a server has executed since it began."""
+    count = 0
     last = server.machine.last_applied
     first = max(after_index, write.applied_before, last - ENTRIES_SEARCHED) + 1
     for index in range(first, last + 1):
         entry = server.log.known_entry(index)
         is_skipped = server.machine.skip_at(index) is not None
         if entry is not None and not is_skipped and command_of(write) in writes_in(entry):
-            return True
-    return False
+            count += 1
+    return count

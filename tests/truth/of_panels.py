@@ -5,11 +5,12 @@ from collections import defaultdict
 from dataclasses import fields
 
 from raft.core.messages import EntryKind, Granted, RequestVoteReply
+from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.key_value import command_text, is_placeholder
 from raftviz.model.link_rules import CLIENT, LinkRules
 from tests.truth.claims import claim, numbers_in
 from tests.truth.probes import is_blocked
-from tests.truth.reality import EPSILON, VOTING, is_majority, messages
+from tests.truth.reality import EPSILON, VOTING, commands_in, is_majority, messages
 
 SETTINGS = [setting.name for setting in fields(LinkRules)]
 WRITES = EntryKind.COMMAND, EntryKind.BATCH
@@ -49,13 +50,39 @@ def up(real, count, total, paused=0):
     return (count, total, int(paused)) == (len(alive), len(real.machines), len(suspended))
 
 
-@claim("✓ safe")
+@claim("✓ safe", "✓ Raft is safe")
 def safe(real):
     commits = {machine: machine.core.commit_index for machine in real if machine.alive}
     return not two_winners(real) and all(
         real.holds(machine.memory, index, real.committed.get(index))
         for machine, index in commits.items()
     )
+
+
+@claim("stale read")
+def stale_read(real):
+    """A read has not returned the value of the last write that had succeeded before it."""
+    calls = [
+        call for call in real.calls.values() if call.reply and call.reply.outcome is Outcome.OK
+    ]
+    for read in (call for call in calls if call.request.kind is OperationKind.GET):
+        values = [
+            call.request.value
+            for call in calls
+            if call.request.kind is not OperationKind.GET and call.request.key == read.request.key
+            if call.last_event < read.first_event
+        ]
+        if values and read.reply.value != values[-1]:
+            return True
+    return False
+
+
+@claim("ran twice")
+def ran_twice(real):
+    entries = (real.entries_held.get(place) for place in real.committed.items())
+    writes = (entry for entry in entries if entry and entry.kind in WRITES)
+    commands = [command for entry in writes for command in commands_in(entry)]
+    return len(set(commands)) < len(commands)
 
 
 @claim("Election Safety was violated", "× Election Safety violated at .*")

@@ -18,6 +18,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.values import enabled_options
+from raftviz.picture.content.anomalies import anomalies
 from raftviz.picture.content.emphasis import Emphasis
 from raftviz.picture.content.faces import doubt_of
 from raftviz.picture.content.sides import is_stale
@@ -29,6 +30,7 @@ PARTS_SHOWN = {
     "leader": (ScreenPart.ROLES,),
     "time": (ScreenPart.TIMERS,),
     "safety": (ScreenPart.COMMIT, ScreenPart.SAFETY),
+    "anomalies": (ScreenPart.COMMIT, ScreenPart.SAFETY),
     "options": (ScreenPart.RPCS,),
     "broken": (ScreenPart.BROKEN,),
     "faults": (ScreenPart.FAULTS,),
@@ -78,12 +80,14 @@ class HeaderFacts:
         if state.starting:
             return {"rate": self._rate()}
         leaders = self._leaders()
+        suffered = self._anomalies()
         facts = {
             "rate": self._rate(),
             "term": self._term(leaders),
             "leader": self._leader(leaders),
             "up": self._up(),
-            "safety": self._safety(),
+            "safety": self._safety(has_anomaly=bool(suffered)),
+            "anomalies": _badges(suffered, emphasis=Emphasis.WARNING) if suffered else [],
             "stall": self._stall(),
             "broken": self._broken(),
             "faults": self._faults(),
@@ -174,7 +178,14 @@ class HeaderFacts:
         paused = [server for server in servers if server.process.paused]
         return _texts(up, f"{up}, {len(paused)} paused") if paused else _texts(up)
 
-    def _safety(self) -> Fact:
+    def _anomalies(self) -> str:
+        """Return what the clients in the picture have suffered, unless a lesson hides remarks."""
+        state = self._state
+        if ScreenPart.REMARKS in state.lesson.hidden:
+            return ""
+        return ", ".join(anomalies(state))
+
+    def _safety(self, *, has_anomaly: bool) -> Fact:
         """Return the violated properties, or else how much has been checked and found safe.
 
         Less can be checked if an external program does not report its roles, terms or logs.
@@ -189,6 +200,8 @@ class HeaderFacts:
             return self._partly_checked(gaps[0].missing)
         if any(server.machine.not_compared for server in view.servers.values()):
             return _texts("not compared", "✓ safe, state not compared", emphasis=Emphasis.WARNING)
+        if has_anomaly:
+            return _texts("✓ safe", "✓ Raft is safe", emphasis=Emphasis.GOOD)
         return _texts("✓ safe", emphasis=Emphasis.GOOD)
 
     def _partly_checked(self, missing: Missing) -> Fact:
@@ -231,8 +244,7 @@ class HeaderFacts:
         Those are linearizability and Raft's safety properties. During a lesson the others are left
         out, because they would give away which rule was broken on purpose.
         """
-        verdicts = self._state.view.verdicts
-        names = [name for name, (_, verdict) in verdicts.items() if verdict.violated]
+        names = self._state.view.violations
         public = [name for name in names if name in PUBLIC]
         is_lesson = self._has_guide and not self._state.lesson.in_walkthrough
         if is_lesson:

@@ -25,6 +25,7 @@ LEFT = (
     "leader",
     "up",
     "safety",
+    "anomalies",
     "stall",
     "broken",
     "faults",
@@ -36,7 +37,8 @@ RIGHT = ("guests", "recorded", "lag", "time", "rate")
 """The items at the two ends of the header, each from left to right."""
 CLOSE_TO_NEXT = ("name", "title", "term")
 """The items that are followed by ``GAP`` even if there is room for ``WIDE_GAP``."""
-ESSENTIAL = ("rate", "broken", "safety", "stall", "leader", "term", "lag", "up", "guests", "chaos")
+URGENT = ("rate", "broken", "safety", "anomalies", "stall", "leader", "term")
+ESSENTIAL = (*URGENT, "lag", "up", "guests", "chaos")
 SECONDARY = ("faults", "time", "title", "load", "name", "recorded")
 BY_PRIORITY = (*ESSENTIAL, *SECONDARY, "options")
 ROUNDS = (
@@ -49,7 +51,7 @@ ROUNDS = (
 
 Warnings grow before the items of low priority are placed, and all others after them.
 """
-ROUNDS_WITH_CLOCK = ((("rate", "broken", "safety", "stall", "leader", "term", "time"), 1), *ROUNDS)
+ROUNDS_WITH_CLOCK = (((*URGENT, "time"), 1), *ROUNDS)
 """The same in a lesson's step that cites the time."""
 GAP = 2
 WIDE_GAP = 3

@@ -16,6 +16,7 @@ from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.model.text.values import settings_text
 from raftviz.picture.cells.legend import Symbol, symbols
+from raftviz.picture.content.anomalies import RAN_TWICE, STALE_READ
 from raftviz.tui.screens.text import SearchScreen
 from raftviz.viewer.keys import Key, by_topic
 from raftviz.viewer.screen import ScreenState
@@ -69,6 +70,17 @@ class _Section(NamedTuple):
     title: str
     term_width: int
     rows: list[_Row]
+
+
+_HEADER = _Section(
+    "The header",
+    SAMPLE_WIDTH,
+    [
+        _Row("✓ safe", "Raft's five safety properties hold; a client can be misled all the same"),
+        _Row(STALE_READ, "a read in the picture missed a write that had already succeeded"),
+        _Row(RAN_TWICE, "a write of unknown outcome was given again, and both were executed"),
+    ],
+)
 
 
 class HelpScreen(SearchScreen):
@@ -158,10 +170,11 @@ class HelpScreen(SearchScreen):
             yield from (Text(MARGIN + printable(line)) for line in found)
 
     def _sections(self) -> Iterator[_Section]:
-        """Yield a section of the help for each topic of keys, then of the lab's commands."""
+        """Yield the sections on each topic of keys, the header, and the lab's commands."""
         for topic, keys in by_topic(self._keys).items():
             rows = [_Row(key.shown, key.help) for key in keys]
             yield _Section(f"Keys: {topic}", KEY_WIDTH, rows)
+        yield _HEADER
         for topic, specs in available(COMMAND_GROUPS, self._state.view.settings.supports).items():
             rows = [_Row(spec.syntax, spec.summary) for spec in specs]
             yield _Section(f"Commands: {topic}", SYNTAX_WIDTH, rows)

@@ -40,6 +40,14 @@ async def test_typing_searches_and_runs_no_shortcut():
     assert lab.commands == []
 
 
+@pytest.mark.thorough
+async def test_the_header_s_verdict_is_explained_with_what_a_client_can_suffer():
+    async with explorer(lab_of(replication()), NARROW) as pilot:
+        await pilot.press("question_mark", *"header")
+        for start in ("✓ safe Raft's five", "stale read a read", "ran twice a write"):
+            assert start in words_of(pilot)
+
+
 async def test_the_empty_command_line_lists_the_verbs_by_topic():
     async with explorer(lab_of(replication()), NARROW) as pilot:
         await pilot.press("colon")
