@@ -17,9 +17,10 @@ from raftviz.viewer.feed import FeedFilter
 RUN_UP = 1000
 """The minimum number of preceding events that are replayed to display a past state.
 
-They fill the event list on screen. Up to twice as many are replayed, so that nearby seeks can start
-from the same cached state.
+They fill the event list on screen.
 """
+STRIDE = 100
+"""A replay starts at a multiple of this many events, so that nearby seeks share a cached state."""
 _BOOKKEEPING = CommandBegun, CommandGiven, ClockChanged
 """The only events of a command that leaves the cluster as it is, such as ``thaw``."""
 
@@ -110,16 +111,14 @@ class FetchedChapter:
             (*earlier.events, *after_snapshot), earlier.quiet_before, self.quiet_after
         )
 
-    def leading_to(self, event: int) -> Sequence[Event]:
+    def leading_to(self, event: int, since: int) -> Sequence[Event]:
         """Return events that rebuild the state just after ``event``, clamped to this segment.
 
-        They are a snapshot of the cluster, followed by ``RUN_UP`` to twice as many events, which
-        fill the event list on screen. Nearby seeks share one cached snapshot.
+        They are a snapshot of the cluster, followed by at least the events after ``since``.
         """
         event = min(event, self.last)
         stop = max(self._index_after(event), 1)
-        whole_run_ups = (event - self.first) // RUN_UP
-        begin = self.first + (whole_run_ups - 1) * RUN_UP
+        begin = since - (since - self.first) % STRIDE
         if begin <= self.first:
             return self.events[:stop]
         run_up = self.events[self._index_after(begin) : stop]

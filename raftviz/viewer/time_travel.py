@@ -50,6 +50,8 @@ NO_PAST = "nothing earlier is recorded"
 RECORDING_ENDS = "the recording ends here, and then starts again"
 _PRESENT = sys.maxsize
 """Stands for the number of the latest event, which grows while time runs."""
+RUN_UP_IN_SET_UP = 200
+"""The events of a lesson's set-up that a seek replays. Building a scene may take thousands."""
 PLAYED_INSTANTS = 3
 """The most instants that are animated on the way to a past stop. Earlier ones are skipped."""
 UNHURRIED_HOPS = 15
@@ -216,26 +218,36 @@ class TimeTravel:
 
     # --- Seeking -----------------------------------------------------------------------------
 
-    async def seek(self, event: int) -> None:
+    async def seek(self, event: int, *, needs_causes: bool = False) -> None:
         """Show the cluster just after an event, or at the oldest recorded one."""
-        moment = await self._moment_after(event, conceals=self._state.masked is not None)
+        run_up = RUN_UP if needs_causes else self._run_up_to(event)
+        moment = await self._moment_after(event, run_up, conceals=self._state.masked is not None)
         if moment is None:
             return
         if self._state.revisits_scene:
             self.end_revisit()
         self._state.past = moment
 
-    async def _moment_after(self, event: int, *, conceals: bool) -> Moment | None:
+    def _run_up_to(self, event: int) -> int:
+        """Return how many events to replay before one. Little of a scene's set-up is worth it."""
+        live = self._state.live
+        set_up_end = live.current_number(self._state.set_up_end)
+        if min(event, set_up_end) < live.first_event:  # this cluster had no set-up
+            return RUN_UP
+        return min(max(event - set_up_end, 0) + RUN_UP_IN_SET_UP, RUN_UP)
+
+    async def _moment_after(self, event: int, run_up: int, *, conceals: bool) -> Moment | None:
         """Return the cluster just after an event, or at the oldest recorded one, if any.
 
-        The events before it (the run-up) are replayed too, to fill the event list.
+        The ``run_up`` events before it are replayed too, to fill the event list.
         """
         past = await self._recall(event)
         if past is None:
             return None
-        if event < past.first + RUN_UP:  # the run-up starts in the chapter before
+        since = min(event, past.last) - run_up
+        if since < past.first:  # the run-up starts in the chapter before
             past = await self._extended(past) or past
-        return _still_picture(past.leading_to(event), conceals=conceals)
+        return _still_picture(past.leading_to(event, since), conceals=conceals)
 
     async def seek_instant(self, event: int) -> None:
         """Show the cluster at the end of an event's instant."""
@@ -249,7 +261,7 @@ class TimeTravel:
         """
         end_of_instant = await self._end_of_instant(origin)
         last_with_causes = origin + RUN_UP // 2
-        await self.seek(min(end_of_instant, last_with_causes))
+        await self.seek(min(end_of_instant, last_with_causes), needs_causes=True)
 
     async def _end_of_instant(self, event: int) -> int:
         """Return the number of the last event of an event's instant, which may span chapters."""
@@ -358,7 +370,7 @@ class TimeTravel:
         events = () if past is None else past.between(after, last)
         if not events:
             return
-        moment = await self._moment_after(events[0].sequence - 1, conceals=conceals)
+        moment = await self._moment_after(events[0].sequence - 1, RUN_UP, conceals=conceals)
         if moment is None:
             return
         moment.caption.forget(moment.view)

@@ -76,7 +76,7 @@ def check_random_run(seed, *, reconfigures=False):
         for command in ("advance 600ms", *random_story(random, random.randint(1, 3))):
             screen.give(command)
         early, early_event = screen.panels(), screen.state.view.sequence
-        is_within_run_up = early_event < 2 * RUN_UP
+        is_within_run_up = early_event <= RUN_UP
         for command in random_story(random, random.randint(2, 4), reconfigures=reconfigures):
             screen.give(command)
 

@@ -19,10 +19,11 @@ from raftviz.model.presentation import MarkKind
 from raftviz.picture.cells.clients import Wire
 from raftviz.recording.chapters import CHAPTER_EVENTS
 from raftviz.tui.explorer import Explorer
+from raftviz.viewer.chapter import RUN_UP, STRIDE
 from raftviz.viewer.messages import LINGER
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.screen import ScreenState
-from raftviz.viewer.time_travel import TimeTravel
+from raftviz.viewer.time_travel import RUN_UP_IN_SET_UP, TimeTravel
 from tests.raftviz.picture.cells.test_clients import wires
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
@@ -292,7 +293,7 @@ def test_the_way_back_leads_through_quiet_times_and_to_the_cluster_before(tmp_pa
 @pytest.mark.thorough
 def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path, monkeypatch):
     monkeypatch.setattr("raftviz.viewer.time_travel.RUN_UP", 50)
-    monkeypatch.setattr("raftviz.viewer.chapter.RUN_UP", 50)
+    monkeypatch.setattr("raftviz.viewer.chapter.STRIDE", 50)
     path = tmp_path / "load.raftviz"
 
     async def main():
@@ -311,6 +312,29 @@ def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path
             assert state.past.history.everything[0].event >= event - 100
 
     asyncio.run(main())
+
+
+@pytest.mark.thorough
+async def test_a_seek_replays_little_of_a_set_up_unless_it_needs_the_causes():
+    lab = await EmbeddedLab().start(LabOptions(servers=3, seed=1, rate=0.0))
+    await lab.command("thaw\nwait 6s\nfreeze")
+    async with explorer(lab, WIDE) as pilot:
+        await caught_up(pilot)
+        state, travel = pilot.app.state, pilot.app.travel
+        event = state.view.sequence - 1
+
+        def run_up():
+            first = state.past.history.everything[0].event
+            return travel.position - first
+
+        await travel.seek(event)
+        assert RUN_UP <= run_up() < RUN_UP + STRIDE
+        state.forget_news_of_set_up()
+        await travel.seek(event)
+        assert RUN_UP_IN_SET_UP <= run_up() < RUN_UP_IN_SET_UP + STRIDE
+        await travel.seek_origin(event)
+        assert run_up() >= RUN_UP
+    await lab.close()
 
 
 async def test_a_late_recall_does_not_send_a_returned_viewer_to_the_past():
