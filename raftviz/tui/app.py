@@ -105,11 +105,11 @@ async def _explore(
     gc.disable()  # imports create many objects and little garbage
     from raftviz.tui.explorer import Explorer
     from raftviz.tui.output.ascii import use_ascii
-    from raftviz.tui.output.frame_rate import FrameRate
+    from raftviz.tui.output.frame_rate import FrameRate, enable_young_collections
 
     driver = terminal_driver()
     gc.freeze()  # later collections skip what has been imported
-    gc.enable()
+    enable_young_collections()
     explorer = Explorer(
         lab.starting,
         lesson,

@@ -6,13 +6,14 @@ Every key is pressed once in free play, the tour, a lesson and a walkthrough, at
 the end of each, on server processes. SITUATION selects by a part of the name, such as "tour".
 It lists the keys that take over 0.1 s, with the CPU time of the explorer and the lab meanwhile.
 
-It needs a quiet machine.
+It needs a quiet machine. It first compiles the bytecode, as an installation does.
 Time is frozen and animations are off, so that only the key changes the screen. The keys that quit
 or suspend are left out.
 """
 
 from __future__ import annotations
 
+import compileall
 import contextlib
 import tempfile
 import time
@@ -21,7 +22,11 @@ from functools import partial
 from typing import NamedTuple
 
 import psutil
+import rich
+import textual
 
+import raft
+import raftviz
 from raftviz.lesson import load
 from raftviz.script.loader import load_script
 from raftviz.viewer.keys import Key, offered
@@ -207,6 +212,8 @@ def report(situation: Situation) -> None:
 def main() -> None:
     chosen = asked(__doc__, "SITUATION", str, "")
     print(describe(), flush=True)
+    for package in (raft, raftviz, rich, textual):
+        compileall.compile_dir(package.__path__[0], quiet=1)
     for situation in situations():
         if chosen in situation.name:
             report(situation)

@@ -37,6 +37,16 @@ _MIDDLE_GENERATION = 1
 _OLDEST_GENERATION = 2
 
 
+def enable_young_collections() -> None:
+    """Let Python collect garbage, but leave full collections to ``sweep``.
+
+    Python would start one amid most keys that open a dialog or the past.
+    """
+    young, middle, _ = gc.get_threshold()
+    gc.set_threshold(young, middle, SWEEPS)
+    gc.enable()
+
+
 def sweep() -> None:
     """Collect the young generations of garbage. Call this once per tick.
 

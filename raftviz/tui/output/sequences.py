@@ -10,6 +10,7 @@ rest of a sequence still follows, it is not taken for further keys.
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterator
 
@@ -27,6 +28,8 @@ SEQUENCE_PAUSE = 2.0
 """The most real seconds by which a slow connection delays the rest of an escape sequence."""
 BURST_PAUSE = 0.05
 """The most real seconds between two characters that arrive together. Nobody types that fast."""
+ESCAPE_PAUSE = constants.ESCAPE_DELAY if "ESCDELAY" in os.environ else BURST_PAUSE
+"""The real seconds after which the start of a sequence acts as Esc. Textual waits twice as long."""
 ESCAPE = "\x1b"
 _CSI = "\x1b["
 _ALT_KEY_LENGTH = 2
@@ -112,7 +115,7 @@ class SequenceParser:
 
     def tick(self) -> Iterator[Message]:
         """Yield the keys that have waited long enough for the rest of a sequence."""
-        timeout = BURST_PAUSE if self._acted else constants.ESCAPE_DELAY
+        timeout = BURST_PAUSE if self._acted else ESCAPE_PAUSE
         if self._pause > SEQUENCE_PAUSE:
             yield from self._abandon()
         is_waiting = len(self._begun) > self._acted

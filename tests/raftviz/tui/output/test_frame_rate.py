@@ -6,7 +6,13 @@ import weakref
 
 import pytest
 
-from raftviz.tui.output.frame_rate import MAX_TICKS, FrameRate, ReachedRate, sweep
+from raftviz.tui.output.frame_rate import (
+    MAX_TICKS,
+    FrameRate,
+    ReachedRate,
+    enable_young_collections,
+    sweep,
+)
 
 
 def test_the_pace_gives_way_to_a_busy_processor_and_comes_back() -> None:
@@ -42,6 +48,22 @@ def test_new_garbage_goes_at_once_and_old_garbage_in_the_end(monkeypatch) -> Non
     for _ in range(3):
         sweep()
     assert old() is None
+
+
+def test_allocating_much_starts_no_full_collection() -> None:
+    generations = set()
+    thresholds = gc.get_threshold()
+    gc.collect()
+    gc.set_threshold(1000, 10, 10)
+    enable_young_collections()
+    gc.callbacks.append(lambda phase, info: generations.add(info["generation"]))
+    try:
+        kept = [[] for _ in range(len(gc.get_objects()) + 300_000)]
+    finally:
+        gc.callbacks.pop()
+        gc.set_threshold(*thresholds)
+    del kept
+    assert generations == {0, 1}
 
 
 def test_a_rate_that_is_not_reached_is_shown() -> None:

@@ -1,5 +1,7 @@
 """Only keys act as keys, whatever else a terminal sends, and however slowly."""
 
+import os
+
 import pytest
 from textual._ansi_sequences import ANSI_SEQUENCES_KEYS
 from textual._xterm_parser import XTermParser
@@ -7,6 +9,7 @@ from textual.app import App
 
 from raftviz.tui.output.page import PageDriver, PageTerminal
 from raftviz.tui.output.sequences import SequenceParser
+from raftviz.tui.output.terminal import _PromptParser
 from tests.raftviz.tui.output.pseudo_terminal import python_on_pty
 from tests.raftviz.tui.output.slow_input import AT_ONCE, LOST, TYPING, keys_of
 from tests.support.deadline import DEADLINE
@@ -141,3 +144,11 @@ def test_the_pager_ignores_stray_sequences():
         terminal.type("\x03q")
         terminal.read_until("\x1b[?1049l")  # leaves the alternate screen
         assert terminal.process.wait(DEADLINE) == 0
+
+
+def test_esc_acts_at_the_tick_that_follows_its_input():
+    terminal, keyboard = os.pipe()
+    parser = _PromptParser(terminal, debug=False)
+    assert [event.key for event in (*parser.feed("\x1b"), *parser.tick())] == ["escape"]
+    os.close(terminal)
+    os.close(keyboard)
