@@ -158,6 +158,9 @@ def test_a_script_is_not_overwritten_by_its_recording(tmp_path: Path) -> None:
         (["share", "--page", "."], "share page ."),
         (["lesson", "elections", "--share", "192.168.1.20"], "share 192.168.1.20"),
         (["lesson", "elections"], ""),
+        (["play", "clients", "--share", "192.168.1.20"], "share 192.168.1.20"),
+        (["play", "clients", "--share", "127.0.0.1", "--page", "."], "share 127.0.0.1 page ."),
+        (["play", "clients"], ""),
     ],
 )
 def test_a_room_sees_the_explorer_if_it_is_asked_to(
@@ -166,6 +169,7 @@ def test_a_room_sees_the_explorer_if_it_is_asked_to(
     assert raftviz(*given).exit_code == 7
     assert screen.first == (Trusted(first) if first else None)
     assert "the name of a lesson" in raftviz("lesson", "--share", "elections").output
+    assert "the name of a script" in raftviz("play", "--share", "clients").output
 
 
 @pytest.mark.thorough_variants
