@@ -8,6 +8,7 @@ from typing import NamedTuple
 from raft.printable import printable
 from raftviz.commands.clients import Put
 from raftviz.commands.language import try_parse
+from raftviz.commands.servers import Snapshot
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.model.text.snapshots import serial_text
 
@@ -22,6 +23,7 @@ class Forecast(NamedTuple):
     """The servers that are added."""
     sides: int = 1
     """The most sides into which the network is partitioned."""
+    compacts: bool = False
 
 
 @lru_cache(maxsize=16)
@@ -34,6 +36,7 @@ def forecast_of(commands: tuple[str, ...]) -> Forecast:
         writes=tuple(_entry_text(command) for command in parsed if isinstance(command, Put)),
         servers=frozenset(growth.server for growth in growths if growth.server is not None),
         sides=max((growth.sides for growth in growths), default=1),
+        compacts=any(isinstance(command, Snapshot) for command in parsed),
     )
 
 

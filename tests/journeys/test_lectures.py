@@ -11,6 +11,8 @@ from raftviz.viewer.panel_names import CLUSTER, LOGS
 from tests.journeys.audience import audience_of_walkthrough
 
 PROJECTOR = 120, 30
+SNAPSHOT_IS_SENT = 6
+"""The index of the scene of ``log-compaction`` that ends with the first InstallSnapshot."""
 CITATION = re.compile(r"\b(?:[Ee]ntry|entries|index) (\d+)(?: and (\d+))?")
 BOX_TITLE = re.compile(r"╭─ ?client")
 MARK_ON_AN_EDGE = re.compile(r"^[^▌┃\n]*\+snapshot", re.MULTILINE)
@@ -64,6 +66,23 @@ def test_log_compaction_keeps_to_its_subject_and_shows_each_outcome():
         rules |= {decision.reason.rule for decision in audience.state.shown.decisions.all}
     assert with_sessions == ["What else a snapshot holds"]
     assert rules >= {"discard the log", "keep the suffix", "late snapshot"}
+
+
+def test_install_snapshot_travels_from_its_sender_to_its_receiver():
+    with audience_of_walkthrough(PROJECTOR, "log-compaction") as audience:
+        audience.recorder.call(lambda: audience.lesson.go_to_scene(SNAPSHOT_IS_SENT))
+        audience.wait_for("InstallSnapshot to S3")
+        assert audience.picture.shows("t = term")
+        start = audience.now
+        audience.press("PgDn")
+        audience.wait_for("S3 had no entry 8")
+        texts = [
+            picture.text.partition("▼ InstallSnapshot to S3") for picture in audience.since(start)
+        ]
+        lines = [above.count("\n") for above, chip, _ in texts if chip]
+        assert lines == sorted(lines)
+        assert lines[0] < lines[-1]
+        assert not audience.picture.shows("InstallSnapshot to")
 
 
 @pytest.mark.thorough

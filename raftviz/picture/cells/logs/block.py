@@ -136,6 +136,9 @@ def _forms(state: ScreenState, logs: Logs, pitch: int) -> Iterator[EntryForm]:
     term = max(newest_term(logs), state.view.term)
     command = _common_command(state, logs)
     shows_commands = _shows_commands(state, logs)
+    has_snapshots = any(server.log.snapshot for server in state.view.servers.values())
+    if is_in_step(state) and (has_snapshots or forecast(state).compacts):
+        pitch = min(pitch, STACKED_BOX)  # big digits would leave InstallSnapshot no blank line
     for lines in _heights(pitch, shows_commands=shows_commands):
         form = EntryForm(lines, shows_commands, gap=0)
         for padding in _PADDINGS[lines]:

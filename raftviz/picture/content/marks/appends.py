@@ -10,6 +10,7 @@ from raft.core.messages import (
     Appended,
     AppendEntries,
     AppendEntriesReply,
+    InstallSnapshot,
     Mismatch,
     StaleTerm,
 )
@@ -21,14 +22,14 @@ from raftviz.viewer.screen import ScreenState
 
 
 def is_notable(flight: Flight, state: ScreenState) -> bool:
-    """Return whether a message is an AppendEntries request or reply that is worth drawing.
+    """Return whether a message is worth drawing: AppendEntries, its reply, or InstallSnapshot.
 
     It must be about to reach its receiver. Unless the subject names the message, the receiver must
     also act on it, and a routine heartbeat is notable only if it will fail the consistency check.
     """
     view = state.view
     message = flight.message
-    if not isinstance(message, AppendEntries | AppendEntriesReply):
+    if not isinstance(message, AppendEntries | AppendEntriesReply | InstallSnapshot):
         return False
     link = view.links.get((flight.src, flight.dst))
     if link is not None and link.blocked:
@@ -36,6 +37,8 @@ def is_notable(flight: Flight, state: ScreenState) -> bool:
     receiver = view.servers.get(flight.dst)
     if receiver is None or not receiver.process.alive:
         return False
+    if isinstance(message, InstallSnapshot):
+        return not message.asks
     if state.lesson.subject.has_message(message):
         return True
     awaits_reply = receiver.role is Role.LEADER and receiver.term <= message.term

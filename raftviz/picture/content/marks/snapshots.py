@@ -7,6 +7,7 @@ from raftviz.model.screen_parts import ScreenPart
 from raftviz.model.snapshots import snapshot_in
 from raftviz.model.text.snapshots import snapshot_names, state_wordings
 from raftviz.picture.content.emphasis import Emphasis
+from raftviz.picture.content.marks.appends import is_notable
 from raftviz.picture.content.marks.text import MarkText
 from raftviz.viewer.messages import SLOW
 from raftviz.viewer.screen import ScreenState
@@ -19,13 +20,8 @@ def snapshot_marks(state: ScreenState) -> dict[ServerId, MarkText]:
         return {}
     marks = {}
     for flight in view.flights.values():
-        request = flight.message
-        if not isinstance(request, InstallSnapshot) or request.asks:
-            continue
-        link = view.links.get((request.src, request.dst))
-        receiver = view.servers.get(request.dst)
-        if link is not None and not link.blocked and receiver and receiver.process.alive:
-            marks[request.dst] = _mark(request, state)
+        if isinstance(flight.message, InstallSnapshot) and is_notable(flight, state):
+            marks[flight.dst] = _mark(flight.message, state)
     return marks
 
 

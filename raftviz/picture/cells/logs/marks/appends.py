@@ -3,7 +3,7 @@
 A request in flight is marked by the term that the consistency check expects at prevLogIndex, and by
 the entries on offer. A reply is marked by its outcome. A request's arrow travels between the rows,
 in the left margin. Heartbeats and their replies are shown only if they report something new, or if
-the subject names them.
+the subject names them. InstallSnapshot travels in the same way, together with its name.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from raft.core.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
+    InstallSnapshot,
     ServerId,
 )
 from raftviz.model.screen_parts import LogMark
@@ -39,19 +40,22 @@ from raftviz.viewer.screen import ScreenState
 
 
 class Traveller(NamedTuple):
-    """An AppendEntries request or reply on its way between two rows."""
+    """A request or a reply on its way between two rows."""
 
-    message: AppendEntries | AppendEntriesReply
+    message: AppendEntries | AppendEntriesReply | InstallSnapshot
     follower: LogRow
     """The row of the request's receiver, or of the reply's sender."""
     y: int
     """The line that the message has reached."""
     is_descending: bool
+    way: Sequence[int] = ()
+    """The lines between the two rows, for a message that travels with its name."""
 
     @property
     def follower_id(self) -> ServerId:
         """The one server of the follower's row that the message concerns."""
-        return self.message.dst if isinstance(self.message, AppendEntries) else self.message.src
+        is_reply = isinstance(self.message, AppendEntriesReply)
+        return self.message.src if is_reply else self.message.dst
 
 
 # --- The messages that are shown -----------------------------------------------------------------
@@ -69,6 +73,7 @@ def travellers(state: ScreenState, table: LogTable) -> list[Traveller]:
     replying = {flight.src for flight in notable if isinstance(flight.message, AppendEntriesReply)}
     replies = []
     requests = []
+    snapshots = []
     for flight in sorted(notable, key=arrival):
         sender = rows.get(flight.src)
         receiver = rows.get(flight.dst)
@@ -83,8 +88,12 @@ def travellers(state: ScreenState, table: LogTable) -> list[Traveller]:
             requests.append(Traveller(flight.message, receiver, y, is_descending))
         elif isinstance(flight.message, AppendEntriesReply):
             replies.append(Traveller(flight.message, sender, y, is_descending))
+        elif isinstance(flight.message, InstallSnapshot):
+            way = range(min(sender.y, receiver.y) + 1, max(sender.y, receiver.y))
+            snapshots.append(Traveller(flight.message, receiver, y, is_descending, way))
     if not state.shows_mark(LogMark.IN_FLIGHT):  # the sign in the margin goes with the marks
         requests = [request for request in requests if marks_of(request, state, table)]
+    requests += snapshots
     return replies + requests if state.shows_mark(LogMark.REPLIES) else requests
 
 
@@ -95,13 +104,24 @@ def draw_traveller(canvas: Canvas, state: ScreenState, traveller: Traveller, x: 
     """Draw a request as an arrow in the left margin. A reply has only the mark on its row."""
     message = traveller.message
     arrow = "▼" if traveller.is_descending else "▲"
-    if isinstance(message, AppendEntries) and canvas.is_free(x, traveller.y, len(arrow)):
-        canvas.text(x, traveller.y, arrow, state.palette.fill_term(message.term))
+    if isinstance(message, AppendEntriesReply):
+        return
+    forms = [(traveller.y, arrow)]
+    if isinstance(message, InstallSnapshot):  # its name needs a blank line between the rows
+        chip = f"{arrow} InstallSnapshot to S{message.dst} "
+        nearest = sorted(traveller.way, key=lambda y: abs(y - traveller.y))
+        forms = [(y, chip) for y in nearest] + forms
+    for y, text in forms:
+        if canvas.is_free(x, y, len(text)):
+            canvas.text(x, y, text, state.palette.fill_term(message.term))
+            return
 
 
 def marks_of(traveller: Traveller, state: ScreenState, table: LogTable) -> list[RowMark]:
     """Return the marks of a message on its follower's row, the most important first."""
     message = traveller.message
+    if isinstance(message, InstallSnapshot):
+        return []  # it is marked even where no message travels
     if isinstance(message, AppendEntries):
         return _request_marks(message, traveller.follower.server, state, table)
     mark = badge(reply_mark(message, state.view.servers[message.dst]), state.palette)
