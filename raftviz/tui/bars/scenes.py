@@ -29,7 +29,7 @@ class _Tab(NamedTuple):
 
 
 class ScenesBar(Panel):
-    """Shows the titles of the scenes so far, and numbers for the rest. A click goes to a scene."""
+    """Shows the current scene's title among the others' numbers. A click goes to a scene."""
 
     VERBATIM = True
     ALLOW_SELECT = False
@@ -79,23 +79,10 @@ class ScenesBar(Panel):
 
 
 def _tabs(titles: Sequence[str], current: int, width: int) -> list[_Tab]:
-    """Return a tab for each scene of a walkthrough, with as many titles as fit in ``width``.
-
-    A scene after ``current`` has no title, which could answer the question on the screen.
-    Scenes far from ``current`` are the first to shrink to a number, and then to be dropped.
-    """
-    # Of two scenes at the same distance, the later one counts as nearer.
-    by_distance = sorted(range(len(titles)), key=lambda scene: (abs(scene - current), -scene))
-    nearest = by_distance[:width]  # no more can fit, since each tab takes at least one cell
-    tabs: list[_Tab] = []
-    for count in range(len(nearest), 0, -1):
-        titled = nearest[:count]
-        tabs = [
-            _Tab(scene, _label(scene, titles[scene], is_full=scene in titled and scene <= current))
-            for scene in sorted(nearest)
-        ]
-        if _width(tabs) <= width:
-            return tabs
+    """Return the tabs that fit. Only ``current`` has its title: a later one may be an answer."""
+    reach = width // 2  # no more can fit, since each tab takes several cells
+    near = range(max(current - reach, 0), min(current + reach, len(titles)))
+    tabs = [_Tab(scene, _label(scene, titles[scene], is_full=scene == current)) for scene in near]
     return _elided(tabs, current, width)
 
 

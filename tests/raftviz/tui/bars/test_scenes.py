@@ -22,9 +22,7 @@ def test_scenes_far_from_the_current_one_yield_to_an_ellipsis(current, shown):
     assert words(rows_of(bar, width=40)) == shown
 
 
-@pytest.mark.parametrize(
-    ("current", "shown"), [(-1, "1 ── 2 ── 3"), (1, "Scene 1 ── Scene 2 ── 3")]
-)
-def test_a_later_scene_has_no_title(current, shown):
+@pytest.mark.parametrize(("current", "shown"), [(-1, "1 ── 2 ── 3"), (1, "1 ── Scene 2 ── 3")])
+def test_only_the_current_scene_has_its_title(current, shown):
     bar = ScenesBar(ScreenState(), TITLES[:3], current=lambda: current, go_to=lambda scene: None)
     assert words(rows_of(bar, width=80)) == shown
