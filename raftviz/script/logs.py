@@ -35,13 +35,14 @@ def problem_walkthrough(problem: LogsProblem) -> Walkthrough:
     walkthrough = parse_walkthrough(script, read_script(script.encode(), answer.problem.servers))
     arrival = parts.index(DeckPart.FIGURE)
     example = example_of(answer)
-    scenes = [
-        replace(scene, example=example, part=part)
+    scenes = [  # the captions quote typed labels and commands, which are no markup
+        replace(scene, caption=str(scene.caption), example=example, part=part)
         for scene, part in zip(walkthrough.scenes, parts, strict=True)
     ]
     scenes[arrival] = replace(scenes[arrival], notes=live_notes(problem))
     return replace(
         walkthrough,
+        title=str(walkthrough.title),
         scenes=tuple(scenes),
         opens_at=walkthrough.ends[arrival],
         logs=format_problem(problem),
@@ -77,7 +78,9 @@ def as_excerpt(walkthrough: Walkthrough, chosen: Sequence[Scene]) -> list[Scene]
         first = walkthrough.scenes.index(previous) + 1
         last = walkthrough.scenes.index(scene)
         rewinds = any(map(_rewinds, walkthrough.scenes[first : last + 1]))
-        caption = scene.caption.removeprefix(REWIND_NOTICE)
+        caption = scene.caption
+        if caption.startswith(REWIND_NOTICE):  # otherwise it may be a ``Comment``, and stays one
+            caption = caption.removeprefix(REWIND_NOTICE)
         if rewinds and _leaves_given_logs(previous):
             caption = REWIND_NOTICE + caption
         excerpt.append(replace(scene, caption=caption))

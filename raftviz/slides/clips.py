@@ -35,6 +35,8 @@ class Clip:
     """Whether it is a page of ``--stops``, which has no earlier event's caption."""
     previous_page: int = 0
     """The last event of the milestone before this one, if it ends at a milestone."""
+    preface: str = ""
+    """The text of a title page before its own, if it opens a walkthrough's whole deck."""
 
     @property
     def news(self) -> list[Event]:

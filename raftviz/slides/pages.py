@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -9,14 +10,20 @@ from raftviz.model.screen_parts import FigureMark, Marks, ScreenPart
 from raftviz.picture.describer.cluster import diagram_of
 from raftviz.picture.describer.focus import Focus, usual_marks
 from raftviz.picture.figure.diagram import Diagram
+from raftviz.presenter.pages.emphasis import as_markdown, as_styled_text, has_markup
+from raftviz.presenter.sheet import Block, Kind
+from raftviz.presenter.walkthrough.captions import split_lead
 from raftviz.slides.clips import Clip
-from raftviz.slides.deck import Deck, Slide
+from raftviz.slides.deck import Deck, Slide, Text
 from raftviz.slides.figures import HEIGHT_ABOVE_CAPTION, pictures_of
 from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.shots import Shot, narration
 from raftviz.viewer.panel_names import CLUSTER, LOGS
 from raftviz.viewer.screen import ScreenState
 
+MAX_TITLE = 120
+"""The most characters of a title page's title."""
+_ORDINARY_WORD = re.compile(r"[a-z]+ ")
 _MARKS_OF_STOPS = frozenset({FigureMark.HEARTBEATS, FigureMark.LOGS})
 """The key for next also stops at a round of heartbeats, and at a no-op."""
 
@@ -36,7 +43,7 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
         captions.append(clip.scene.caption or narrated)
     pictures = pictures_of(diagrams, theme, HEIGHT_ABOVE_CAPTION)
     return [
-        Shot(clip.scene.title, picture, caption)
+        Shot(clip.scene.title, picture, caption, preface=clip.preface)
         for clip, picture, caption in zip(clips, pictures, captions, strict=True)
     ]
 
@@ -49,11 +56,28 @@ def _without_traffic(diagram: Diagram) -> Diagram:
 
 def deck_of(title: str, shots: Sequence[Shot]) -> Deck:
     """Return a deck with a page and a bookmark for each shot of a figure."""
-    pages = (
-        Slide(shot.title, shot.figure, (shot.caption,), bookmark=shot.title, group=_size_of(shot))
-        for shot in shots
-    )
+    pages = []
+    for shot in shots:
+        if shot.preface:
+            pages.append(_title_page(shot.preface, title))
+        body = (_text_of(shot.caption),)
+        pages.append(Slide(shot.title, shot.figure, body, shot.title, group=_size_of(shot)))
     return Deck(title, tuple(pages))
+
+
+def _text_of(caption: str) -> Text:
+    return Block(Kind.TEXT, as_markdown(caption)) if has_markup(caption) else caption
+
+
+def _title_page(preface: str, deck_title: str) -> Slide:
+    """Return a page whose title is a preface's first clause or, if that is too long, the deck's."""
+    lead, rest = split_lead(as_styled_text(preface).plain)
+    if len(lead) > MAX_TITLE:
+        return Slide(deck_title, body=(_text_of(preface),), is_cover=True)
+    subtitle = rest.strip()
+    if _ORDINARY_WORD.match(subtitle):  # unlike "x=1" or "nextIndex"
+        subtitle = subtitle[0].upper() + subtitle[1:]
+    return Slide(lead.rstrip(":."), body=(subtitle,) if subtitle else (), is_cover=True)
 
 
 def _size_of(shot: Shot) -> tuple[int, int] | None:

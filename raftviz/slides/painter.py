@@ -8,7 +8,6 @@ from html import escape
 from io import BytesIO
 
 from PIL import Image
-from rich.cells import cell_len
 from rich.console import Console
 from rich.segment import Segment
 from rich.text import Text
@@ -19,6 +18,7 @@ from raftviz.export.fonts.missing import font_warning, undrawable_character
 from raftviz.picture.cells import svg
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.drawer import DrawnFigure
+from raftviz.presenter.pages.emphasis import as_styled_text, has_markup
 from raftviz.slides.clips import SlidesError
 from raftviz.slides.deck import Picture
 from raftviz.slides.figures import FONT_FOLDER
@@ -54,7 +54,7 @@ class SlidePainter:
         self._zoom = zoom
         self._tiles: dict[Segment, Image.Image] = {}
         """The image of each character in each style. Rendering whole frames would be slow."""
-        self._text = lru_cache(maxsize=64)(self._render_text)
+        self._text = lru_cache(maxsize=64, typed=True)(self._render_text)
         self._row = lru_cache(maxsize=128)(self._render_row)
         """Most rows of a frame are those of the frame before it."""
 
@@ -87,12 +87,13 @@ class SlidePainter:
 
     def _render_text(self, text: str, height: int, largest: int, weight: str) -> Image.Image:
         """Return a text in the largest size that fits. Blank space is slow, and is left out."""
-        size, lines = _fitted(printable(text), height, largest, weight)
-        columns = max(map(cell_len, lines))
+        styled = as_styled_text(text) if has_markup(text) else Text(printable(text))
+        size, lines = _fitted(styled, height, largest, weight)
+        columns = max(line.cell_len for line in lines)
         used_width = min(WIDTH, round(MARGIN + columns * size * WIDEST_CHARACTER))
         used_height = min(height, round(size * (len(lines) * LINE_HEIGHT + DESCENDER_ROOM)))
         elements = "".join(
-            f'<text x="{MARGIN}" y="{size * (1 + row * LINE_HEIGHT)}">{escape(line)}</text>'
+            f'<text x="{MARGIN}" y="{size * (1 + row * LINE_HEIGHT)}">{_spans(line)}</text>'
             for row, line in enumerate(lines)
         )
         return _render(
@@ -175,14 +176,24 @@ def missing_font_warning(shots: Sequence[Shot]) -> str | None:
     return font_warning("".join(texts), png_of)
 
 
-def _fitted(text: str, height: int, largest: int, weight: str) -> tuple[int, list[str]]:
+def _fitted(text: Text, height: int, largest: int, weight: str) -> tuple[int, list[Text]]:
     """Return the largest font size at which a text fits, and its lines. Raises SlidesError."""
     for size in range(largest, MIN_TEXT_SIZE - 1, -1):
         columns = int((WIDTH - 2 * MARGIN) / (size * CHARACTER_WIDTHS[weight]))
-        lines = Text(text).wrap(Console(), columns)
+        lines = text.wrap(Console(), columns)
         if len(lines) * size * LINE_HEIGHT <= height:
-            return size, [line.plain for line in lines]
-    raise SlidesError(f"the text '{printable(text, 40)}' is too long for a slide; shorten it")
+            return size, list(lines)
+    raise SlidesError(f"the text '{printable(text.plain, 40)}' is too long for a slide; shorten it")
+
+
+def _spans(line: Text) -> str:
+    """Return a line as the content of an SVG's text."""
+    content = ""
+    for text, style, _ in line.render(Console()):
+        weight = ' font-weight="bold"' if style and style.bold else ""
+        slant = ' font-style="italic"' if style and style.italic else ""
+        content += f"<tspan{weight}{slant}>{escape(text)}</tspan>"
+    return content
 
 
 @lru_cache(maxsize=4096)

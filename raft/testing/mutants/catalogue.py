@@ -32,6 +32,8 @@ class Breakable:
 
     For a mutant of the log store, it is Figure 2, which defines the persistent state.
     """
+    deed: str
+    """The start of ``what``, without the consequence, to follow a server's name."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,17 +47,20 @@ class Broken:
 @cache
 def catalogue() -> dict[str, Breakable]:
     """Return every mutant that a real server can run, by name."""
-    return {
-        name: Breakable(name, *_describe(mutant))
-        for name, mutant in {**MUTANTS, **STORE_MUTANTS}.items()
-    }
+    return {name: _describe(name, mutant) for name, mutant in {**MUTANTS, **STORE_MUTANTS}.items()}
 
 
-def _describe(mutant: type) -> tuple[str, str]:
-    what = (mutant.__doc__ or "").split("\n")[0]
-    section = _SECTION.search(what)
-    what = " ".join(_SECTION.sub("", what).split())
-    return re.sub(r" (?=[.,:])", "", what), section[1] if section else "Figure 2"
+def _describe(name: str, mutant: type) -> Breakable:
+    summary = (mutant.__doc__ or "").split("\n")[0]
+    section = _SECTION.search(summary)
+    what = " ".join(_SECTION.sub("", summary).split())
+    deed = summary[: section.start()] if section else summary.partition(", so ")[0]
+    return Breakable(
+        name=name,
+        what=re.sub(r" (?=[.,:])", "", what),
+        section=section[1] if section else "Figure 2",
+        deed=deed[:1].lower() + deed[1:].rstrip(),
+    )
 
 
 def broken(names: Iterable[str]) -> Broken:

@@ -76,7 +76,7 @@ class _Describer:
             footnotes=(
                 *links.footnotes,
                 *self._footnotes(),
-                *footnotes.notes_on_rule_breakers(faces),
+                *footnotes.notes_on_broken_rules(focus),
                 *footnotes.notes_on_cluster(focus),
             ),
             has_legend=focus.reproduces_figure,

@@ -2,31 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 
 from raftviz.model.groups import groups_of
 from raftviz.model.screen_parts import FigureMark, ScreenPart
+from raftviz.model.server_view import ServerView
 from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import metadata_texts, progress_text, session_name, snapshot_names
 from raftviz.picture.content.entries import SKIPPED
-from raftviz.picture.content.faces import Face, follows_figure_2
+from raftviz.picture.content.faces import follows_figure_2
 from raftviz.picture.content.header import HeaderFacts, wording_of
 from raftviz.picture.content.machines import owners_of, shows_machines
 from raftviz.picture.content.membership import voter_change
-from raftviz.picture.content.notes import NoteKind
 from raftviz.picture.content.remarks import CommitStatus, remark_on
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.logs import UNSYNCED, shows_covered_entries
 from raftviz.picture.figure.diagram import DiagramNote, NoteTone
+from raftviz.viewer.concealment import PUBLIC
 
 MAX_FACT = 60
 """The most characters of one of the header's facts."""
 MAX_NAMED_VOTERS = 9
+MAX_NAMED_RULES = 3
 
 
 def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
-    """Yield the load, a rule that all servers break and, unless a lesson says it, a violation."""
+    """Yield the load and, unless a lesson says it, a violation."""
     view = focus.view
     header = HeaderFacts(focus.state, has_guide=True)
     facts = header.by_name()
@@ -34,22 +36,40 @@ def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
         is_measured = view.measured is not None and view.measured.seconds
         forms = facts["load"] if is_measured else facts["load"][:1]  # the other is its command
         yield DiagramNote(wording_of(forms, MAX_FACT), NoteTone.DIM)
-    is_broken_alike = len({server.host.broken for server in view.servers.values()}) == 1
-    breaks_rule = not all(map(follows_figure_2, view.servers.values()))
-    if facts.get("broken") and is_broken_alike and breaks_rule:
-        yield DiagramNote("a rule is broken on purpose", NoteTone.BAD)
     if focus.state.lesson.in_walkthrough:
         for name in header.violated_properties()[:1]:
-            yield DiagramNote(f"{name} violated", NoteTone.NO)
+            if name in PUBLIC or not view.broken:  # another only renames the broken rule
+                yield DiagramNote(f"{name} violated", NoteTone.NO)
 
 
-def notes_on_rule_breakers(faces: Iterable[Face]) -> Iterator[DiagramNote]:
-    """Yield who breaks rules. In a row, the words would seem to be about the server's client."""
-    for face in faces:
-        for note in face.faults:
-            if note.kind is NoteKind.BREAKS_RULES:
-                rules = "a rule" if note.amount == 1 else "rules"
-                yield DiagramNote(f"{face.name} breaks {rules}", NoteTone.BAD)
+def notes_on_broken_rules(focus: Focus) -> Iterator[DiagramNote]:
+    """Yield how servers depart from Raft on purpose. A lesson's text says that, or asks it."""
+    if not focus.state.lesson.in_walkthrough:
+        return
+    breakers = [server for server in focus.view.servers.values() if not follows_figure_2(server)]
+    rules = dict.fromkeys(rule for server in breakers for rule in server.host.broken)
+    if len(rules) > MAX_NAMED_RULES:
+        yield DiagramNote(f"{len(rules)} rules of Raft are broken on purpose", NoteTone.BAD)
+        return
+    for rule in rules:
+        servers = [server for server in breakers if rule in server.host.broken]
+        yield DiagramNote(f"{_each_of(servers, focus)} {_deed_of(rule)}", NoteTone.BAD)
+
+
+def _each_of(servers: Sequence[ServerView], focus: Focus) -> str:
+    """Name servers as the subject of a verb in the singular."""
+    if len(servers) == 1:
+        return focus.name(servers[0].id)
+    if len(servers) == len(focus.view.servers):
+        return "every server"
+    return f"each of {owners_of(focus.state, servers)}"
+
+
+def _deed_of(rule: str) -> str:
+    from raft.testing.mutants.catalogue import catalogue  # slow to import
+
+    mutant = catalogue().get(rule)  # a recording may name one of another release
+    return f"{mutant.deed} ({mutant.section})" if mutant else f"breaks the rule {rule}"
 
 
 def notes_on_voters(focus: Focus) -> Iterator[DiagramNote]:

@@ -43,6 +43,7 @@ def _deepest_paragraph(state: StateBlock, start: int, end: int, is_silent: bool)
 
 _PARSER = MarkdownIt("commonmark", {"html": False}).enable(["strikethrough", "table"])
 _PARSER.block.ruler.before("blockquote", "deepest_paragraph", _deepest_paragraph)
+_EMPHASIS_PARSER = MarkdownIt("zero").enable(["emphasis", "backticks", "escape"])
 
 
 class _Code(CodeBlock):
@@ -105,6 +106,13 @@ def parse(text: str) -> list[Token]:
         if token.type == "text":
             token.content = _printable_with_hints(token.content)
     return blocks
+
+
+def parse_emphasis(line: str) -> list[Token]:
+    """Parse a line whose only markup is emphasis and code."""
+    tokens = _inline_tokens(_EMPHASIS_PARSER.parseInline(line))
+    _keep_multiplication_signs(tokens)
+    return tokens
 
 
 def _inline_tokens(blocks: list[Token]) -> list[Token]:

@@ -6,11 +6,14 @@ import re
 from bisect import bisect_left
 from typing import NamedTuple, Protocol
 
+from rich.text import Text
+
 from raft.printable import printable
 from raftviz.commands.scripts import Until
 from raftviz.commands.time import RunUntil, StepUntil
 from raftviz.explain.statement import Statement
 from raftviz.model.text.values import clock_text
+from raftviz.presenter.pages.emphasis import as_markdown, as_styled_text, has_markup
 from raftviz.presenter.sheet import Block, Kind
 from raftviz.presenter.walkthrough.playback import LivePlayback
 from raftviz.script.subject import NO_SUBJECT, Subject
@@ -26,7 +29,7 @@ _MARKDOWN_SYNTAX = re.compile(r"[\\*_`<\[]")
 
 
 class SceneCaption(NamedTuple):
-    """A text whose first clause is shown in bold, and a note below it."""
+    """A text, and a note below it. The first clause is bold, unless the text has its own markup."""
 
     text: str
     note: str = ""
@@ -38,8 +41,18 @@ class SceneCaption(NamedTuple):
         """The text, for a sheet."""
         if self.is_error:
             return Block(Kind.BAD, printable(self.text))
+        if has_markup(self.text):
+            return Block(Kind.TEXT, as_markdown(self.text))
         lead, rest = (_MARKDOWN_SYNTAX.sub(r"\\\g<0>", part) for part in split_lead(self.text))
         return Block(Kind.TEXT, f"**{lead}**{rest}" if lead else "")
+
+
+def styled_caption(text: str) -> Text:
+    """Return a caption with its own emphasis, or else with its first clause in bold."""
+    if has_markup(text):
+        return as_styled_text(text)
+    lead, rest = split_lead(text)
+    return Text.assemble((lead, "bold"), rest)
 
 
 def split_lead(text: str) -> tuple[str, str]:

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from functools import lru_cache
 
-from rich.text import Text
-
 from raftviz.explain.statement import Statement
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.presenter.pages import column
 from raftviz.presenter.pages.typeset import Row, Run, draw_runs, wrapped
-from raftviz.presenter.walkthrough.captions import split_lead
+from raftviz.presenter.walkthrough.captions import styled_caption
 from raftviz.presenter.walkthrough.navigator import WalkthroughNavigator
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.tui.bars.scenes import ScenesBar
@@ -142,9 +140,7 @@ class WalkthroughPanel(Panel):
             canvas.text(1, canvas.height - 1, "▼", palette.key)
 
 
-@lru_cache(maxsize=64)
+@lru_cache(maxsize=64, typed=True)
 def _rows(text: str, width: int, ink: str = "foreground") -> tuple[Row, ...]:
-    """Wrap a caption, with its first clause in bold, for a panel of this width."""
-    lead, rest = split_lead(text)
-    styled = Text.assemble((lead, "bold"), rest)
-    return tuple(wrapped(styled, width - INDENT - 1, ink)) if text else ()
+    """Wrap a caption for a panel of this width."""
+    return tuple(wrapped(styled_caption(text), width - INDENT - 1, ink)) if text else ()

@@ -24,7 +24,7 @@ OTHERS = sorted(set(listed_names()) - {USUAL, *THOROUGH})
 LESSONS = [USUAL, *map(thorough, THOROUGH), *map(slow, OTHERS)]
 
 COMMENTARY = re.compile(r"\d+ of \d+(?: old|: )|(?:majority|minority) \d|: (?:not )?committed")
-JUDGEMENT = re.compile(r"\bsafe\b|violated|breaks a rule")
+JUDGEMENT = re.compile(r"\bsafe\b|violated")
 FAULT = re.compile(r"partition|\bcut\b|slow|stalled")
 INSTRUCTION = re.compile(r"\b(?:[Pp]ress|[Tt]ype) `|[Rr]esume time|`Space`|dot key")
 

@@ -27,10 +27,11 @@ OF_THE_EXPLORER = re.compile(
     \b(?:press|type)\ ` | `:\w | resume\ time | time\ (?:is\ frozen|runs) | free\ play | glossary
     | caption | header | \bevents\ lists | watch\ the | \bwire\b | bracket | client's\ box
     | `[★○►?]` | `\{ | \byour\ (?:entry|write) | \bpar\b | raftviz | \bthe\ lab\b
+    | lesson,?\ ` | a\ later\ step | references\ such
     """,
     re.IGNORECASE | re.VERBOSE,
 )
-"""An instruction, or something that only the terminal draws."""
+"""An instruction, or something that only the terminal draws, or a remark for self-study."""
 
 
 def pages_of(text, keys="", edition=Edition.CLASS):

@@ -82,6 +82,24 @@ def test_a_script_with_an_invalid_directive_still_plays(directive):
     assert problem.startswith(f"line 2: {directive.split()[0]} is ignored: expected ")
 
 
+@pytest.mark.parametrize("line", ["@mark votes", "@Scene Two", "@scene: Two", "@note for me"])
+def test_an_unknown_directive_is_reported_and_is_no_caption(line):
+    walkthrough = walkthrough_of(f"# @scene One\n# {line}\n# Text.\n# {line}\nkill 1\n")
+    assert walkthrough.scenes[0].caption == "Text."
+    expected = "expected the directive @layout, @example, @scene, @subject or @marks"
+    name = line.split()[0]
+    assert walkthrough.problems == tuple(
+        f"line {at}: {name} is ignored: {expected}" for at in (2, 4)
+    )
+
+
+def test_a_misspelt_directive_is_reported_even_after_an_unfinished_sentence():
+    walkthrough = walkthrough_of("# A write goes to\n# @leader\n# @mark votes\nkill 1\n")
+    assert walkthrough.scenes[0].caption == "A write goes to @leader"
+    (problem,) = walkthrough.problems
+    assert problem.startswith("line 3: @mark is ignored")
+
+
 def test_back_is_where_one_was():
     walkthrough = walkthrough_of(TEXT)
 

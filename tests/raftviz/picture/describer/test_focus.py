@@ -24,12 +24,13 @@ LEASE = "begin check-quorum", *ELECT
 JOIN = "begin servers 3", *ELECT, "add 4 as learner", "step until s4.applied == 2", "promote 4"
 
 
-def figure(*commands, marks=None, hidden=(), subject="", is_news=False):
+def figure(*commands, marks=None, hidden=(), subject="", is_news=False, **presentation):
     """Return the diagram after some commands, which set its scene unless they are news."""
     events = run_of(SEED, commands)
     state = ScreenState()
     state.fold(events, events[-1].monotonic_time)
     present(state, hidden=frozenset(hidden), subject=resolve_subject(subject, None))
+    present(state, **presentation)
     chosen = usual_marks(state) if marks is None else marks_named(marks.split())
     return diagram_of(Focus(state, chosen, events if is_news else ()))
 
@@ -200,7 +201,6 @@ def test_an_unmarked_figure_has_timers_until_its_logs_hold_a_command():
         (ScreenPart.RPCS, (*ELECT, "timeout 2"), "RequestVote"),
         (ScreenPart.REMARKS, LEASE, "lease"),
         (ScreenPart.SIDES, (*ELECT, "isolate 2"), "majority"),
-        (ScreenPart.BROKEN, (*ELECT, "break vote-twice"), "broken"),
     ],
 )
 def test_no_mark_shows_a_hidden_part(part, commands, word):
@@ -249,7 +249,21 @@ def test_a_long_label_of_several_links_stands_only_once():
     assert [note.text.count("→ S1") for note in diagram.footnotes] == [4]
 
 
-def test_a_footnote_names_the_server_that_breaks_a_rule():
-    diagram = figure(*ELECT, "break vote-twice in 3", marks="")
-    assert [note.text for note in diagram.footnotes] == ["S3 breaks a rule"]
+@pytest.mark.parametrize(
+    ("breaks", "footnote"),
+    [
+        (["vote-twice in 3"], "S3 votes for more than one candidate per term (§5.2)"),
+        (["changed-in-one-step in 2 3"], "each of S2–3 skips joint consensus (§6)"),
+        (["changed-in-one-step"], "every server skips joint consensus (§6)"),
+        (
+            ["vote-twice in 2", "gaps-accepted in 3", "conflict-kept in 4", "fixed-timeouts in 5"],
+            "4 rules of Raft are broken on purpose",
+        ),
+    ],
+)
+def test_a_footnote_says_how_a_server_departs_from_raft_unless_a_lesson_may_ask(breaks, footnote):
+    commands = *ELECT, *(f"break {rule}" for rule in breaks)
+    diagram = figure(*commands, marks="", in_walkthrough=True)
+    assert [note.text for note in diagram.footnotes] == [footnote]
     assert diagram.servers[3].notes == ()
+    assert figure(*commands, marks="").footnotes == ()
