@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from raftviz.explain.effects import has_run_twice
 from raftviz.explain.requests import missed_write
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.operation_view import OperationView
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.requests import current_operations, rivals_of, server_of
@@ -22,7 +23,8 @@ def anomalies(state: ScreenState) -> Iterator[str]:
     if view.load or not view.operations:
         return
     requests = list(_listed_requests(view, state.division))
-    if any(missed_write(request, view) for request in requests):
+    may_have_lost_writes = any(safety.value in view.violations for safety in SafetyProperty)
+    if not may_have_lost_writes and any(missed_write(request, view) for request in requests):
         yield STALE_READ
     if any(has_run_twice(request, view) for request in requests):
         yield RAN_TWICE

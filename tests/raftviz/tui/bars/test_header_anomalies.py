@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from raftviz.explain.requests import missed_write
 from raftviz.tui.bars.header import Header
 from raftviz.viewer.screen import ScreenState
 from tests.gallery.student import student_of
@@ -53,6 +54,14 @@ async def test_the_anomaly_follows_the_verdict_on_raft_at_each_width(state_after
 async def test_a_stale_read_is_named_while_the_other_side_goes_on(state_after):
     state = await state_after(*STALE, "get x @1", ANSWERED)
     assert "stale read" in words(drawn(Header, state, 120))
+
+
+async def test_a_read_is_not_called_stale_if_its_write_was_lost(state_after):
+    write = "isolate 3", "put x 1 @1", ANSWERED, "kill 1", "heal"
+    loss = "break log-not-compared", "timeout 3", "step until leader == 3", "get x @3", ANSWERED
+    state = await state_after(*write, *loss)
+    assert missed_write(state.view.operations[-1], state.view)
+    assert "stale read" not in words(drawn(Header, state, 200))
 
 
 @pytest.mark.parametrize(
