@@ -67,8 +67,9 @@ def load_homework(copy: str) -> Lesson:
 
 def outlines() -> list[Outline]:
     """Return the outlines of the installed lessons, in the order of their numbers."""
+    lessons = folder()
     found = [
-        outline(name, (folder() / (name + SUFFIX)).read_text(encoding="utf-8"), name + SUFFIX)
+        outline(name, (lessons / (name + SUFFIX)).read_text(encoding="utf-8"), name + SUFFIX)
         for name in names()
     ]
     ranks = dict.fromkeys(course(), 1) | {TOUR: 0}  # these precede the numbered lessons
