@@ -28,6 +28,8 @@ class LabStatus:
     """Whether the user only watches, so that commands are refused."""
     recorded: bool = False
     """Whether the lab plays a recording, which refuses commands but can be forked."""
+    has_other_viewers: bool = False
+    """Whether another process is attached to the lab."""
     warning: str = field(default="", compare=False)
     """The lab's last warning, for a bug report."""
     forking: float = NOT_FORKING

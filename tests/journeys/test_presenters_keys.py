@@ -163,6 +163,16 @@ def test_a_command_acts_on_the_revisited_scene_after_a_replay_that_is_not_drawn(
         assert scene_of(audience) == 4
 
 
+def test_a_revisited_scene_has_only_the_messages_of_its_moment(lecture):
+    with lecture(0) as audience:
+        state = audience.state
+        press(audience, "n", "j", "N")
+        assert (scene_of(audience), state.shown.traffic.ended) == (1, [])
+        audience.recorder.call(lambda: audience.recorder.explorer.actions.run("pause 2"))
+        audience.wait_for(LEFT_SCRIPT)
+        assert state.shown.traffic.ended == []
+
+
 def test_save_at_a_revisited_scene_ends_with_that_scene(lecture, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with lecture(3) as audience:

@@ -162,7 +162,7 @@ class FakeLab:
         """Every request to hold time, in order."""
         self.closed = False
         self.name = ""
-        self.watching = self.recorded = False
+        self.watching = self.recorded = self.has_other_viewers = False
         self.forking = NOT_FORKING
         self._stream = Stream()
         self._script: dict[str, deque[tuple[Answer, tuple[Emitted, ...]]]] = defaultdict(deque)

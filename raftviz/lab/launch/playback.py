@@ -121,6 +121,10 @@ class RecordedLab:
         return self._live is None
 
     @property
+    def has_other_viewers(self) -> bool:
+        return self._live is not None and self._live.has_other_viewers
+
+    @property
     def forking(self) -> float:
         """The fraction done of the fork in progress, or ``NOT_FORKING``."""
         return self._fork_progress if self._live is None else self._live.forking

@@ -22,6 +22,7 @@ from raftviz.api.frames import (
     CommandRequest,
     Forking,
     MachineClock,
+    OtherViewers,
     Recall,
     Recalled,
     ViewerFrame,
@@ -115,10 +116,18 @@ class Viewers:
 
     def add(self, viewer: _Viewer) -> None:
         self._attached.add(viewer)
+        self._tell_owners_about(viewer)
+
+    def _tell_owners_about(self, viewer: _Viewer) -> None:
+        """Tell the other owners that a viewer has come or gone."""
+        for other in self._attached - {viewer}:
+            if other.owner:
+                other.queue(encode_frame(OtherViewers(len(self._attached) - 1)))
 
     def remove(self, viewer: _Viewer) -> None:
         """Remove a viewer, and call ``abandoned`` if no remaining viewer owns the lab."""
         self._attached.discard(viewer)
+        self._tell_owners_about(viewer)
         if viewer.owner and not any(other.owner for other in self._attached):
             self._abandoned()
         elif viewer is self.judge:

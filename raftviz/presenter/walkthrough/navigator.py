@@ -2,7 +2,7 @@
 
 Going back changes only the display. The lab follows, by a replay that is not drawn, once the
 presenter gives a command there or goes on to a scene that is not recorded. While the screen is
-shared, it follows at once, because the guests' explorers and commands have only the lab's cluster.
+shared or a viewer is attached, it follows at once, because others have only the lab's cluster.
 """
 
 from __future__ import annotations
@@ -218,6 +218,8 @@ class WalkthroughNavigator:
         run = playback.run
         if run.has_sought or run.position <= self._walkthrough.opens_at:
             self.state.forget_set_up()
+        if run.has_sought:  # the messages of the whole replay have ended just now
+            self.state.live.traffic.ended.clear()
         if playback.is_intact:
             self._note_visit(run.position, playback.departure)
         if self._shown_position == run.position and not self._visits.is_animating:
@@ -230,6 +232,7 @@ class WalkthroughNavigator:
         """Keep the present, unless an earlier visit to its position has the better recording."""
         if departure is not None or position not in self._visits.by_place:
             moment, set_up_end = copy_of(self.state.live), self.state.set_up_end
+            moment.traffic.ended.clear()  # they would never fade
             self._visits.keep(Visit(position, moment, self.presentation, set_up_end, departure))
 
     # --- The presenter's keys ----------------------------------------------------------------
@@ -316,7 +319,7 @@ class WalkthroughNavigator:
         run = playback.run
         visit = self._visits.by_place.get(position)
         is_approached = playback.is_intact and position == run.destination
-        is_shared = self.state.sharing.guests is not None
+        is_shared = self.state.sharing.is_on or self.state.lab.has_other_viewers
         if is_approached and playback.is_at_rest:
             self._visits.end()
         elif visit is not None and is_shared and not is_approached:

@@ -359,6 +359,5 @@ class CommandRunner:
             return
         self._panels.arrange()  # the teacher's notes are hidden while sharing
         if sharing.server is not None:
-            if self._state.revisits_scene:  # the guests' explorers show the lab's cluster
-                self._lessons.after_return(lambda: None)
+            self._lessons.share_scene()
             ShareScreen(sharing.server, left_behind.guests, left_behind.votes).open(self._app)

@@ -163,6 +163,11 @@ class LessonOpener:
         if self._panels.walkthrough is not None:
             self._panels.walkthrough.after_return(action)
 
+    def share_scene(self) -> None:
+        """Bring the cluster to a revisited scene, because other explorers show only the lab's."""
+        if self._state.revisits_scene:
+            self.after_return(lambda: None)
+
     def take_over(self, command: Command) -> None:
         """End a lesson's demonstration, because the reader changes the cluster."""
         if self._panels.lesson is not None:
