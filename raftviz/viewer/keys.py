@@ -216,7 +216,7 @@ def _accepted_by(lab: LabStarted) -> Iterator[Key]:
 
 _TOPICS = {
     "general": "next back help glossary lessons command palette leave read copy suspend quit",
-    "lesson": "answer hint steps again",
+    "lesson": "answer hint steps scenes again",
     "servers": "select menu leader kill restart pause timeout",
     "network": "partition cut cut_one_way isolate heal",
     "clients": "put get",
@@ -451,7 +451,8 @@ LESSON_KEYS: tuple[Key, ...] = (
         bound=("n", "pagedown"),
     ),
     Key("hint", "m", "hint", "show the next hint; in a walkthrough, play one command"),
-    Key("steps", "j", "jump", "jump to any step"),
+    Key("steps", "j", "jump", "jump to any step; in a walkthrough, finish a scene at once"),
+    Key("scenes", "J", "scenes", "list the scenes of a walkthrough, and go to one"),
     Key("again", "s", "reset", "reset this step; if the lab has ended, start a new one"),
     Key("answer", "a-e", "answer", "answer a question; or click on the answer", bound=()),
 )

@@ -194,6 +194,18 @@ def test_a_click_on_the_timeline_takes_the_revisited_scenes_caption_away(lecture
         assert audience.state.is_rewound
 
 
+def test_later_scenes_are_named_only_in_their_list_which_leads_to_any(lecture):
+    with lecture(1) as audience:
+        assert audience.picture.shows("J scenes")
+        assert not audience.picture.shows("Cut off|Another leader|Healed")
+        audience.press("J")
+        audience.wait_for("2  Cut off", "3  Another leader", "4  Healed")
+        press(audience, "3", "Enter")
+        assert scene_of(audience) == 3
+        press(audience, "J", "Up", "Up", "Enter")
+        assert scene_of(audience) == 1
+
+
 def test_back_to_a_scene_that_was_never_shown_draws_no_other(lecture):
     with lecture(0) as audience:
         audience.recorder.call(lambda: audience.lesson.go_to_scene(3))

@@ -65,6 +65,7 @@ class WalkthroughNavigator:
         self.state = state
         self.opens_at = walkthrough.opens_at
         """The number of script lines that are played at once when the walkthrough opens."""
+        self.scenes = walkthrough.scenes
         self.logs = walkthrough.logs
         self.scenario = walkthrough.scenario
         self.playback: LivePlayback | None = None

@@ -140,10 +140,18 @@ class LessonOpener:
             "back": guide.back,
             "next": guide.next,
             "steps": guide.jump,
+            "scenes": guide.jump if self._panels.walkthrough is None else self._list_scenes,
             "hint": guide.hint,
             "again": guide.again,
         }
         handlers[name]()
+
+    def _list_scenes(self) -> None:
+        from raftviz.tui.screens.lessons import StepsScreen, scene_rows
+
+        if (guide := self._panels.walkthrough) is not None:
+            rows = scene_rows(guide.scenes)
+            StepsScreen("scenes", rows, guide.scene_index, guide.go_to_scene).open(self._app)
 
     @property
     def is_away_from_scene(self) -> bool:

@@ -20,9 +20,10 @@ from raftviz.tui.screens.dialog import Dialog
 if TYPE_CHECKING:
     from raftviz.lesson import LessonRun, Outline
     from raftviz.lesson.saved_progress import ProgressStore
+    from raftviz.script.walkthrough import Scene
 
-MAX_QUESTION = 60
-"""The most characters of a question that stands in for its step's title."""
+MAX_LABEL = 60
+"""The most characters of a question or a caption that stands in for a title."""
 FINISHED = "✓"
 """The mark of a finished lesson or step."""
 WRONG = "×"
@@ -35,18 +36,21 @@ class _ListScreen(Dialog):
     """A dialog that lists rows. Choosing one closes it, and calls ``choose`` with its index."""
 
     AUTO_FOCUS = "OptionList"
-    HEADING: ClassVar[str]
     USAGE: ClassVar[str]
 
     def __init__(
-        self, rows: Sequence[Text | Option], highlighted: int, choose: Callable[[int], None]
+        self,
+        heading: str,
+        rows: Sequence[Text | Option],
+        highlighted: int,
+        choose: Callable[[int], None],
     ) -> None:
         super().__init__()
         self._choose = choose
         self._choices = OptionList(*rows, markup=False)
         self._choices.highlighted = highlighted
         self._choices.styles.max_height = "100%"
-        self._choices.border_title = self.HEADING
+        self._choices.border_title = heading
         self._choices.border_subtitle = self.USAGE
 
     def compose(self) -> ComposeResult:
@@ -65,7 +69,6 @@ class LessonsScreen(_ListScreen):
     ``play`` with the name of the chosen walkthrough.
     """
 
-    HEADING = "lessons and walkthroughs"
     USAGE = "Enter opens one · Esc"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,L", "dismiss", "close")]
 
@@ -96,24 +99,19 @@ class LessonsScreen(_ListScreen):
             rows.append(_row(scenarios.heading(name)))
         unfinished = [index for index, mark in marks.items() if mark != FINISHED]
         highlighted = min(unfinished or marks)
-        super().__init__(rows, highlighted, choose=lambda index: actions[index]())
+        super().__init__("lessons and walkthroughs", rows, highlighted, lambda row: actions[row]())
 
 
 class StepsScreen(_ListScreen):
-    """Lists the steps of a lesson, and calls ``go`` with the index of the chosen one."""
+    """Lists the steps of a lesson or the scenes of a walkthrough."""
 
-    HEADING = "steps"
-    USAGE = "type a step's number · Enter goes there · Esc"
+    USAGE = "type a number · Enter goes there · Esc"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape,q,j", "dismiss", "close"),
+        Binding("escape,q,j,J", "dismiss", "close"),
         *(Binding(str(digit), f"type({digit})", show=False) for digit in range(10)),
     ]
     _typed = 0
     """The number that the digits typed so far make up."""
-
-    def __init__(self, run: LessonRun, go: Callable[[int], None]) -> None:
-        rows = [_step_row(run, index) for index in range(len(run.lesson.steps))]
-        super().__init__(rows, run.index, go)
 
     def action_type(self, digit: int) -> None:
         """Highlight the step whose number is being typed.
@@ -127,8 +125,18 @@ class StepsScreen(_ListScreen):
             self._choices.highlighted = self._typed - 1
 
 
-def _step_row(run: LessonRun, index: int) -> Text:
-    return Text(f"{step_mark(run, index)} {index + 1:>2}  {step_label(run, index)}")
+def step_rows(run: LessonRun) -> list[Text]:
+    indexes = range(len(run.lesson.steps))
+    return [_numbered(index, step_label(run, index), step_mark(run, index)) for index in indexes]
+
+
+def scene_rows(scenes: Sequence[Scene]) -> list[Text]:
+    labels = (printable(scene.title or scene.caption, MAX_LABEL) for scene in scenes)
+    return [_numbered(index, label) for index, label in enumerate(labels)]
+
+
+def _numbered(index: int, label: str, mark: str = " ") -> Text:
+    return Text(f"{mark} {index + 1:>2}  {label}")
 
 
 def step_label(run: LessonRun, index: int) -> str:
@@ -138,7 +146,7 @@ def step_label(run: LessonRun, index: int) -> str:
     if step.question is None or is_judged or index in run.done:
         return printable(step.title)
     one_line = " ".join(step.question.text.replace("`", "").split())
-    return printable(one_line, MAX_QUESTION)
+    return printable(one_line, MAX_LABEL)
 
 
 def step_mark(run: LessonRun, index: int) -> str:

@@ -7,7 +7,7 @@ from typing import cast
 
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.tui.output.ordered_input import OrderedInputApp
-from raftviz.tui.screens.lessons import StepsScreen
+from raftviz.tui.screens.lessons import StepsScreen, step_rows
 from raftviz.tui.widgets.panel import Panel
 
 
@@ -30,7 +30,7 @@ class PanelRuntime:
         self._panel.post_message(Panel.Commanded(f"lesson {name}"))
 
     def list_steps(self, run: WatchedRun, choose: Callable[[int], None]) -> None:
-        StepsScreen(run, choose).open(self._panel.app)
+        StepsScreen("steps", step_rows(run), run.index, choose).open(self._panel.app)
 
     def await_key_release(self) -> None:
         cast(OrderedInputApp, self._panel.app).held_key.spend()

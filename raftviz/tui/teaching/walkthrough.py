@@ -75,13 +75,13 @@ class WalkthroughPanel(Panel):
     def footer_keys(self) -> list[Button]:
         """Return the buttons of the footer, the most important first.
 
-        A script with named scenes (``is_staged``) plays a scene at a time, so it gets a key for one
-        command.
+        A script with named scenes (``is_staged``) plays a scene at a time, so it gets keys for one
+        command and for the list of scenes.
         """
         keys = list(reversed(self.navigator.buttons))
         has_scene_ahead = self.navigator.experiment_start is None and not self.navigator.is_over
         if self._walkthrough.is_staged and has_scene_ahead:
-            keys.append(Button("hint", "m", "one command"))
+            keys += Button("hint", "m", "one command"), Button("scenes", "J", "scenes")
         return keys
 
     def rows_wanted(self, width: int) -> int:

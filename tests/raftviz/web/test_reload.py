@@ -13,7 +13,7 @@ from raftviz.lesson import load
 from raftviz.presenter.bookmark import Bookmark
 from raftviz.presenter.navigator import LessonNavigator
 from raftviz.tui.recorder.frames import frame_recorder
-from raftviz.tui.screens.lessons import _step_row
+from raftviz.tui.screens.lessons import step_rows
 from raftviz.web.menus import Control
 from raftviz.web.start import Page
 from tests.support import sample
@@ -150,8 +150,7 @@ class Tab:
     @property
     def marks(self):
         """The rows of the list of steps."""
-        run = self.guide.run
-        return [_step_row(run, index).plain for index in range(len(run.lesson.steps))]
+        return [row.plain for row in step_rows(self.guide.run)]
 
     @property
     def choices(self):
