@@ -127,6 +127,7 @@ STAGED = {
         "hold 1 all; put y 1 @1 &; wait 1ms; isolate 1; wait 600ms; heal all; wait 500ms"
     ),
     "repeated write": "isolate 1; put y 2 @1 &; wait 600ms; put y 2; heal all; wait 500ms",
+    "ran twice": "cut 1 -> client; put y 2 &; wait 50ms; kill 1; heal all; wait 600ms; put y 2",
     "links": (
         "cut 1 -> 2; cut 1 2; heal all; loss 1 3 10%; cut 1 2; heal 1 2; heal all; "
         "cut AppendEntries 1 3; cut 1 2; heal 1 2"
