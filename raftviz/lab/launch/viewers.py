@@ -87,6 +87,12 @@ class Viewers:
             for viewer in self._attached:
                 viewer.queue(raw)
 
+    def skip_set_up(self) -> None:
+        """Send the state that an owner's script has set up, so that no other viewer animates it."""
+        for viewer in self._attached:
+            if not viewer.owner:
+                viewer.queue_state()
+
     def publish_clock(self) -> None:
         self._broadcast(self.clock())
 
@@ -208,8 +214,7 @@ class _Viewer(asyncio.Protocol):
         self._is_attached = True
         self.owner, self._watches = attach.owner, attach.watching
         self.queue(encode_frame(self._viewers.clock()))
-        for event in self._viewers.lab.stream.view.as_events(with_prints=True):
-            self.queue(encode_frame(event))
+        self.queue_state()
         self._viewers.add(self)
 
     def _on_command(self, request: CommandRequest) -> None:
@@ -228,7 +233,11 @@ class _Viewer(asyncio.Protocol):
 
     async def _answer(self, request: CommandRequest, lab: LabHandle) -> None:
         """Execute a command in the lab on whose loop this runs. A fork may have replaced it."""
+        cluster = lab.stream.view.settings
         answer = await lab.execute(request.text)
+        has_new_cluster = self._viewers.lab.stream.view.settings is not cluster
+        if self.owner and has_new_cluster and "\n" in request.text:
+            self._viewers.skip_set_up()
         self.queue(encode_frame(CommandAnswer(request.id, answer.ok, answer.text)))
 
     # --- Sending -----------------------------------------------------------------------------
@@ -238,6 +247,11 @@ class _Viewer(asyncio.Protocol):
         if not self._outbox:
             asyncio.get_running_loop().call_soon(self._flush)
         self._outbox.append(raw)
+
+    def queue_state(self) -> None:
+        """Send the events that describe the cluster's present state."""
+        for event in self._viewers.lab.stream.view.as_events(with_prints=True):
+            self.queue(encode_frame(event))
 
     def _flush(self) -> None:
         raw, self._outbox = b"".join(self._outbox), []

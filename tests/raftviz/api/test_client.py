@@ -99,6 +99,19 @@ async def test_a_viewer_that_comes_late_sees_the_same_and_may_leave_again(start_
     await lab.do("resume 3")
 
 
+async def test_another_viewer_gets_the_state_to_which_the_owners_replay_has_led(start_lab):
+    lab = await start_lab(seed=1, servers=3, rate=0)
+    second = await LabClient.attach(lab.client.socket)
+    await lab.do("begin\ntimeout 1\nadvance 50ms\n")
+    answer = await second.command("pause 3")
+    events = []
+    while not events or events[-1].sequence < answer.sequence:
+        events += await second.next_events()
+    *_, last_start = (event for event in events if isinstance(event.what, LabStarted))
+    assert last_start.virtual_time == pytest.approx(0.05)
+    await second.close()
+
+
 @pytest.mark.thorough
 async def test_a_rest_at_a_goal_ends_when_its_viewer_leaves(start_lab):
     lab = await start_lab(seed=1, servers=3)
