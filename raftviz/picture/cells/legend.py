@@ -1,4 +1,4 @@
-"""The legend under the cluster, and the table of symbols in the help screen."""
+"""The legend under the cluster, and the tables of symbols in the help screen."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from raftviz.picture.cells.boundary import DASH
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.cells.cards.notes import note_forms
 from raftviz.picture.cells.cards.parts import fault_mark, fraction_of, timer_sample
+from raftviz.picture.content.anomalies import RAN_TWICE, STALE_READ
 from raftviz.picture.content.faces import CardStatus, Face
 from raftviz.style.palette import Palette
 from raftviz.style.widths import Piece, Pieces, width_of_pieces
@@ -110,6 +111,67 @@ def _log_symbols(palette: Palette) -> list[Symbol]:
         Symbol("t1? +t2", palette.fill_term(2), "prevLogTerm, new entry"),
         Symbol("t1, no-op", palette.text, "an entry with no command"),
     ]
+
+
+MORE_SYMBOLS = {
+    "header": {
+        "✓ safe": "Raft's five safety properties hold; a client can be misled all the same",
+        "stale leader": "it can commit no new write, because too many voters have a later term",
+        STALE_READ: "a read in the picture missed a write that had already succeeded",
+        RAN_TWICE: "a write of unknown outcome was given again, and both were executed",
+    },
+    "servers": {
+        "2 acks ●●○": "the acknowledgements of a write, including the leader's own",
+        "lease 109 ms": "how long, by its own clock, the leader may serve a lease read alone",
+        "deposed": "a leader that has just seen a higher term",
+        "ex-leader": "a leader that stepped down when it had committed its own removal",
+        "removed": "a follower that has not received its own committed removal",
+        "none can lead": "a side has enough voters, but too few working links to elect a leader",
+    },
+    "clients": {
+        "get x → S3": "the request, and the server that the client asked last",
+        "client→S3": "that server, in the title of a narrow box",
+        "#2, serial 2": "the serial number of a write with once",
+        "not latest, x=1!": "the read missed an acknowledged write",
+        "× on the wire": "the request or the reply did not arrive",
+        "a dashed wire": "the link to the client is cut, if the wire has no arrowhead",
+    },
+    "logs": {
+        "·": "this server has no entry at that index",
+        "~t2 x=1~": "not synced to disk: it is not counted as a copy, and a power cut loses it",
+        "+t2 x=1": "an entry on its way to this server; also a faint, dashed box with +",
+        "9:t1?": "the prevLogIndex (9) and the prevLogTerm of an AppendEntries",
+        "a shaded column": "what the lesson or the caption is about; also an underlined entry",
+        "on 3 of 5": "how many voters are sure to store the entry",
+        "commit pending": "on a majority, and no log can replace it, but no leader knows that yet",
+        "commit, ✓3": "the server's commitIndex",
+        "●match, ↑next": "the newest leader's matchIndex and nextIndex for the server",
+        "C_old,new, C_new": "the two configurations of a change of several voters (§6)",
+        "learner S4": "a configuration that adds S4 without a vote",
+        "promote S4": "a configuration that gives S4 a vote",
+        "demote S4": "a configuration that takes S4's vote",
+        "remove S4": "a configuration that removes S4",
+        "config": "any other configuration, or one whose predecessor is unknown",
+        "#2 x=1": "a command with serial number 2 in a client's session",
+        "#1 x=1, #2 y=2": "a batch of commands in one entry",
+        "executed #2": "the latest serial number executed in a session; also session at #2",
+        "#3 (not #2)": "#3 has overtaken #2, which will still be executed if it arrives",
+        "skipped": "an entry that the state machine did not execute, such as a duplicate",
+        "snapshot 1–5: x=0": "a snapshot, the indexes that it replaces, and the state in it",
+        "+snapshot 1–5": "a snapshot that InstallSnapshot carries to this server",
+    },
+    "timeline": {
+        "◇": "an election",
+        "★": "a new leader",
+        "×": "a fault",
+        "■": "a pause",
+        "▲": "a restart",
+        "·": "another command",
+        "!": "a violation",
+        "│": "a fork or an undo began a new run",
+    },
+}
+"""By topic, the meanings of the symbols that the help's first page has no room for."""
 
 
 # --- The legend under the cluster --------------------------------------------------------------

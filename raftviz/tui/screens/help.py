@@ -1,4 +1,4 @@
-"""The help screen: a first page for newcomers, then all keys and commands, searchable."""
+"""The help screen: a first page for newcomers, then all keys, symbols and commands, searchable."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from raft.printable import printable
 from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.model.text.values import settings_text
-from raftviz.picture.cells.legend import Symbol, symbols
-from raftviz.picture.content.anomalies import RAN_TWICE, STALE_READ
+from raftviz.picture.cells.legend import MORE_SYMBOLS, Symbol, symbols
 from raftviz.tui.screens.text import SearchScreen
 from raftviz.viewer.keys import Key, by_topic
 from raftviz.viewer.screen import ScreenState
 
 KEY_WIDTH = 8
 SAMPLE_WIDTH = 12
+LONG_SAMPLE_WIDTH = 19
 SYNTAX_WIDTH = 32
 MARGIN = "  "
 """The indentation of the rows below a heading."""
@@ -72,21 +72,10 @@ class _Section(NamedTuple):
     rows: list[_Row]
 
 
-_HEADER = _Section(
-    "The header",
-    SAMPLE_WIDTH,
-    [
-        _Row("✓ safe", "Raft's five safety properties hold; a client can be misled all the same"),
-        _Row(STALE_READ, "a read in the picture missed a write that had already succeeded"),
-        _Row(RAN_TWICE, "a write of unknown outcome was given again, and both were executed"),
-    ],
-)
-
-
 class HelpScreen(SearchScreen):
     """Explains the symbols, keys and commands. Typing filters them."""
 
-    SUBTITLE = "▼ all keys and commands · type to search · Esc closes"
+    SUBTITLE = "▼ all keys, symbols and commands · type to search · Esc closes"
 
     def __init__(self, keys: Iterable[Key], state: ScreenState) -> None:
         lab = state.lab.name
@@ -107,12 +96,12 @@ class HelpScreen(SearchScreen):
         """Yield the whole help, which is shown while the user is not searching."""
         yield from self._first_keys(width)
         yield from self._legend(width)
-        yield from self._keys_and_commands(width, terms=[])
+        yield from self._reference(width, terms=[])
         yield from self._about_lab(terms=[])
 
     def matches(self, query: str, width: int) -> list[Text]:
         terms = query.lower().split()
-        found = list(self._keys_and_commands(width, terms))
+        found = list(self._reference(width, terms))
         if terms:
             found += self._matching_symbols(terms)
         found += self._about_lab(terms)
@@ -141,7 +130,7 @@ class HelpScreen(SearchScreen):
             shorter += [Text(), Text(title, self._state.palette.key), *map(_symbol, group)]
         yield from _columns(left, right, width)
 
-    def _keys_and_commands(self, width: int, terms: list[str]) -> Iterator[Text]:
+    def _reference(self, width: int, terms: list[str]) -> Iterator[Text]:
         """Yield the sections, with only the rows that contain all search ``terms``."""
         for section in self._sections():
             found = [
@@ -170,11 +159,13 @@ class HelpScreen(SearchScreen):
             yield from (Text(MARGIN + printable(line)) for line in found)
 
     def _sections(self) -> Iterator[_Section]:
-        """Yield the sections on each topic of keys, the header, and the lab's commands."""
+        """Yield the sections on each topic of keys, of further symbols, and of commands."""
         for topic, keys in by_topic(self._keys).items():
             rows = [_Row(key.shown, key.help) for key in keys]
             yield _Section(f"Keys: {topic}", KEY_WIDTH, rows)
-        yield _HEADER
+        for topic, meanings in MORE_SYMBOLS.items():
+            rows = [_Row(sample, meaning) for sample, meaning in meanings.items()]
+            yield _Section(f"More symbols: {topic}", LONG_SAMPLE_WIDTH, rows)
         for topic, specs in available(COMMAND_GROUPS, self._state.view.settings.supports).items():
             rows = [_Row(spec.syntax, spec.summary) for spec in specs]
             yield _Section(f"Commands: {topic}", SYNTAX_WIDTH, rows)

@@ -2,6 +2,13 @@
 
 import pytest
 
+from raftviz.model.tally import C_OLD_NEW
+from raftviz.picture.cells.logs.cells import NO_ENTRY, UNSYNCED_MARK
+from raftviz.picture.content.entries import SKIPPED
+from raftviz.picture.content.faces import CardStatus
+from raftviz.tui.screens.help import HelpScreen
+from raftviz.tui.widgets.timeline.marks import SIGNS
+from raftviz.viewer.screen import ScreenState
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, text_of
 from tests.raftviz.tui.scenes import replication
 
@@ -46,6 +53,23 @@ async def test_the_header_s_verdict_is_explained_with_what_a_client_can_suffer()
         await pilot.press("question_mark", *"header")
         for start in ("✓ safe Raft's five", "stale read a read", "ran twice a write"):
             assert start in words_of(pilot)
+
+
+@pytest.mark.parametrize(
+    ("topic", "samples"),
+    [
+        ("servers", [CardStatus.STEPPED_DOWN.word, "removed", "deposed", "lease"]),
+        ("clients", ["not latest", "#2", "×"]),
+        ("logs", [NO_ENTRY, UNSYNCED_MARK, SKIPPED, C_OLD_NEW, "config", "commit pending"]),
+        ("timeline", [*SIGNS.values(), "◇", "■", "▲"]),
+    ],
+)
+def test_a_search_explains_the_symbols_that_the_first_page_has_no_room_for(topic, samples):
+    found = HelpScreen([], ScreenState()).matches(f"more symbols {topic}", NARROW[0])
+    rows = [row.plain.strip() for row in found]
+    assert rows[0] == f"More symbols: {topic}"
+    for sample in samples:
+        assert any(row.startswith(sample) for row in rows), sample
 
 
 async def test_the_empty_command_line_lists_the_verbs_by_topic():
