@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftviz.api.lab import LabError
-from raftviz.cli.console import fail, failing_on, progress_bar
+from raftviz.cli.console import fail, failing_on, print_error, progress_bar
 from raftviz.cli.scene_choice import chosen_steps
 from raftviz.cli.slides import SlidesRequest, check_output, typeset, write_figures, write_files
 from raftviz.environment.extras import has_typst, missing_extra
@@ -31,6 +31,8 @@ def export_lesson(name: str, request: SlidesRequest, edition: Edition) -> None:
             raise SlidesError("--questions-only finds no question or challenge in these steps")
         with failing_on(LabError), progress_bar("running  ") as show:
             deck = lesson_deck(lesson, indexes, edition, request.theme, show)
+        for warning in deck.warnings:
+            print_error(f"warning: {warning}")
         if not deck.pages:
             raise SlidesError("these steps have no slide: their text is only for the explorer")
         if not request.is_figure_only:

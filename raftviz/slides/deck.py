@@ -46,6 +46,8 @@ class Deck:
     pages: tuple[Slide, ...]
     language: str = ""
     """The BCP 47 tag of its texts, or empty if their author states none."""
+    warnings: tuple[str, ...] = ()
+    """Which steps lack the figure that they ask for, and why."""
 
     @property
     def pictures(self) -> list[Picture]:

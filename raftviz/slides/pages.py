@@ -9,7 +9,9 @@ from dataclasses import replace
 from raftviz.model.screen_parts import FigureMark, Marks, ScreenPart
 from raftviz.picture.describer.cluster import diagram_of
 from raftviz.picture.describer.focus import Focus, usual_marks
+from raftviz.picture.describer.sequence.page import Fallback, sequence_of
 from raftviz.picture.figure.diagram import Diagram
+from raftviz.picture.figure.sequence import SequenceDiagram
 from raftviz.presenter.pages.emphasis import as_markdown, as_styled_text, has_markup
 from raftviz.presenter.sheet import Block, Kind
 from raftviz.presenter.walkthrough.captions import split_lead
@@ -18,6 +20,7 @@ from raftviz.slides.deck import Deck, Slide, Text
 from raftviz.slides.figures import HEIGHT_ABOVE_CAPTION, pictures_of
 from raftviz.slides.playback import ClipPlayback
 from raftviz.slides.shots import Shot, narration
+from raftviz.viewer.copies import copy_of
 from raftviz.viewer.panel_names import CLUSTER, LOGS
 from raftviz.viewer.screen import ScreenState
 
@@ -32,19 +35,29 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
     """Return the end of each clip, with these parts of its figure; by default, with its scene's."""
     state = ScreenState()
     playback = ClipPlayback(state)
-    diagrams, captions = [], []
+    diagrams: list[Diagram | SequenceDiagram] = []
+    captions, warnings = [], []
     for clip in clips:
+        wants_sequence = FigureMark.SEQUENCE in (parts or clip.scene.marks or ())
+        before = copy_of(state.view) if wants_sequence else None
         playback.skip(clip)
         if parts == (CLUSTER,):
             playback.hide(ScreenPart.LOGS)
-        diagram = diagram_of(Focus(state, _marks_of(clip, state, parts), clip.news))
-        diagrams.append(_without_traffic(diagram) if parts == (LOGS,) else diagram)
+        focus = Focus(state, _marks_of(clip, state, parts), clip.news)
+        events = [*clip.before, *clip.events]
+        sequence = None if before is None else sequence_of(focus, before, events)
+        if isinstance(sequence, SequenceDiagram):
+            diagrams.append(sequence)
+        else:
+            diagram = diagram_of(focus)
+            diagrams.append(_without_traffic(diagram) if parts == (LOGS,) else diagram)
+        warnings.append(sequence.warning if isinstance(sequence, Fallback) else "")
         narrated = "" if clip.is_rehearsed else narration(state)
         captions.append(clip.scene.caption or narrated)
     pictures = pictures_of(diagrams, theme, HEIGHT_ABOVE_CAPTION)
     return [
-        Shot(clip.scene.title, picture, caption, preface=clip.preface)
-        for clip, picture, caption in zip(clips, pictures, captions, strict=True)
+        Shot(clip.scene.title, picture, caption, preface=clip.preface, warning=warning)
+        for clip, picture, caption, warning in zip(clips, pictures, captions, warnings, strict=True)
     ]
 
 

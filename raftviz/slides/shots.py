@@ -19,6 +19,8 @@ class Shot:
     """A page has a figure, and a frame the cells of the explorer."""
     caption: str
     seconds: float = FRAME
+    warning: str = ""
+    """Why the page lacks the figure that was asked for."""
     preface: str = ""
     """The text of a title page before it, which only a typeset deck has."""
 

@@ -22,7 +22,7 @@ wrote a copy for a site, ``hinted.md``, and one for homework, which keeps some o
 Release 6cd2897f writes ``mine.md`` in format 9, and the same copy for a site. Its two copies for
 homework name their original, and have no hints.
 
-``golden/lessons/format-9`` uses all that format 9 adds.
+``golden/lessons/format-9`` uses all that format 9 adds, and ``format-10`` likewise.
 """
 
 from dataclasses import replace
@@ -30,8 +30,9 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.lesson import load
+from raftviz.lesson import LessonError, load
 from raftviz.lesson.homework import challenges
+from raftviz.lesson.parsing.parser import parse
 from raftviz.lesson.students_copy import is_unedited_copy, origin_of
 from raftviz.lesson.traits import traits_of
 from tests.raftviz.cli.test_main import raftviz
@@ -64,6 +65,7 @@ TOO_EARLY = (
         ("9fb9148c/mine.md", []),
         ("6cd2897f/mine.md", []),
         ("format-9/mine.md", []),
+        ("format-10/mine.md", []),
     ],
 )
 def test_a_released_lesson_has_no_new_problems(file, problems):
@@ -84,6 +86,17 @@ def test_a_lesson_of_format_9_keeps_its_language_its_text_step_and_its_passages(
     assert (lesson.language, rule.is_text_only, write.is_text_only) == ("de", True, False)
     assert rule.narrative == "Eine **Mehrheit** entscheidet. Weiter mit `n`."
     assert rule.on_slides.narrative == "Eine **Mehrheit** entscheidet."
+
+
+def test_the_mark_sequence_needs_format_10():
+    file = GOLDEN / "format-10/mine.md"
+    (step,) = load(str(file)).steps
+    assert step.wants_sequence
+    older = file.read_text(encoding="utf-8").replace("format = 10", "format = 9")
+    with pytest.raises(
+        LessonError, match="`sequence` is not a mark of format 9; write format = 10"
+    ):
+        parse("mine.md", older, "mine.md")
 
 
 @pytest.mark.parametrize("release", ["cc7e194c", "6cd2897f"])

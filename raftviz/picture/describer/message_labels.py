@@ -46,6 +46,20 @@ def label_of(flight: Flight, look: Look, focus: Focus) -> DiagramNote:
     return DiagramNote(text + term + held, label.tone, (label.short or text) + held)
 
 
+def past_label(flight: Flight, look: Look, focus: Focus) -> DiagramNote:
+    """Return a label that does not depend on the cluster's present state, and is never empty."""
+    if not focus.may_show(ScreenPart.RPCS):
+        label = _plain_label(flight, look, focus)
+        if label.text:
+            return label
+        tone = _outcome(flight, look).tone
+        return DiagramNote({NoteTone.YES: "ok", NoteTone.NO: "no"}.get(tone, "message"), tone)
+    if look.is_request:
+        return DiagramNote(look.labels[0], short=look.name)
+    label = _reply_label(flight, look)
+    return replace(label, text=focus.state.lesson.example.relabel(label.text))
+
+
 def _plain_label(flight: Flight, look: Look, focus: Focus) -> DiagramNote:
     """Return a label for readers who do not know the RPCs yet. It may be empty."""
     message = flight.message

@@ -74,7 +74,7 @@ def _request(operation: OperationView, focus: Focus, client: str) -> DiagramRequ
     text = request_forms(operation)[0]
     if serial := serial_of(operation):
         text += f" {serial_text(serial)}"
-    result = _result(operation, focus)
+    result = result_note(operation, focus)
     return DiagramRequest(_server(operation), text, result, _arrow(operation), client)
 
 
@@ -94,7 +94,7 @@ def _server(operation: OperationView) -> ServerId:
     return server
 
 
-def _result(operation: OperationView, focus: Focus) -> DiagramNote:
+def result_note(operation: OperationView, focus: Focus) -> DiagramNote:
     if operation.outcome is None:
         return _progress(operation, focus) or DiagramNote(waiting_forms(operation)[0], NoteTone.DIM)
     if operation.outcome is Outcome.UNKNOWN:

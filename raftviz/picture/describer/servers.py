@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from raft.core.events import EntriesTruncated, Role
 from raftviz.exam.reading.labels import leadership
@@ -39,21 +40,36 @@ _ROLES = {CardStatus.SERVER: "", CardStatus.PRE_CANDIDATE: "pre-candidate"}
 def card_of(face: Face, focus: Focus) -> DiagramServer:
     """Return a server with its card and its numbers, but without its log and its notes."""
     server = focus.view.servers[face.id]
-    label = dict(focus.subject.labels).get(face.id)
-    role = _role(face, focus)
+    card = bare_card_of(face, focus)
+    if _is_left_over(face, focus):
+        card = replace(
+            card,
+            look=ServerLook.FOLLOWER,
+            role="paused stale leader" if face.is_paused else "stale leader",
+        )
     is_follower = server.role is Role.FOLLOWER
     is_term_invented = is_follower and focus.state.lesson.example.invents_votes(face.term)
     has_timer = face.has_timer and focus.has_mark(FigureMark.TIMERS)
+    return replace(
+        card,
+        term="" if is_term_invented else card.term,
+        timer=time_left(server, focus.state.virtual) if has_timer else None,
+        values=_numbers(server, focus) | _contents(server, focus),
+    )
+
+
+def bare_card_of(face: Face, focus: Focus) -> DiagramServer:
+    """Return what a card says of a face alone, which may be that of an earlier moment."""
+    label = dict(focus.subject.labels).get(face.id)
+    role = _role(face, focus)
     return DiagramServer(
         name=f"{label} {face.name}" if label else face.name,
-        look=ServerLook.FOLLOWER if _is_left_over(face, focus) else _LOOKS[face.status.body],
+        look=_LOOKS[face.status.body],
         colour=face.term,
         role=f"paused {role}".rstrip() if face.is_paused else role,
-        term="" if is_term_invented else face.terms.long,
+        term=face.terms.long,
         configuration=face.configuration if focus.has_mark(FigureMark.CONFIGURATIONS) else "",
-        timer=time_left(server, focus.state.virtual) if has_timer else None,
         is_subject=face.is_subject and len(focus.subject.servers) <= MAX_SUBJECTS,
-        values=_numbers(server, focus) | _contents(server, focus),
     )
 
 
@@ -61,8 +77,6 @@ def _role(face: Face, focus: Focus) -> str:
     """Return the word on a card. Given logs name no follower, and a label may name the leader."""
     if face.status is CardStatus.FOLLOWER and focus.reproduces_figure:
         return ""
-    if _is_left_over(face, focus):
-        return "stale leader"
     if face.status is CardStatus.LEADER and leadership(face.name) is not None:
         return ""
     return _ROLES.get(face.status, face.word.lower())

@@ -16,12 +16,14 @@ from raftviz.picture.figure import abridging
 from raftviz.picture.figure.colours import DiagramColours
 from raftviz.picture.figure.density import LOSSLESS, STACKED, STACKINGS, ever_denser
 from raftviz.picture.figure.diagram import Diagram
+from raftviz.picture.figure.lanes import LanesLayout
 from raftviz.picture.figure.logs import from_one_index
 from raftviz.picture.figure.metrics import FONT_SIZE, MAX_WIDTH, MIN_SCALE
 from raftviz.picture.figure.order import ServerOrder, server_order
 from raftviz.picture.figure.pen import FigurePoint, Pen
 from raftviz.picture.figure.ring import NoRoomError, RingLayout, suits_ring
 from raftviz.picture.figure.rows import RowsLayout
+from raftviz.picture.figure.sequence import SequenceDiagram
 
 MAX_HEIGHT = 392
 """The tallest figure whose text a slide shows at full size, above three lines of prose."""
@@ -64,6 +66,11 @@ def draw_pages(
     return [_document(page, layout, SLIDE_MARGIN) for page in layout.pages()]
 
 
+def draw_sequence(diagram: SequenceDiagram, colours: DiagramColours, height: float) -> DrawnFigure:
+    layout = LanesLayout(Pen(colours), diagram, height - 2 * SLIDE_MARGIN)
+    return _document(layout.elements(), layout, SLIDE_MARGIN)
+
+
 def draw_for_print(diagram: Diagram, colours: DiagramColours) -> DrawnFigure:
     """Draw every row and index of a diagram on its paper, however large that makes the figure."""
     order = server_order([diagram])
@@ -92,7 +99,9 @@ def _opening_tag(width: int, height: int, left: int = 0) -> str:
     )
 
 
-def _document(elements: str, layout: _Layout, margin: int, paper: str = "") -> DrawnFigure:
+def _document(
+    elements: str, layout: _Layout | LanesLayout, margin: int, paper: str = ""
+) -> DrawnFigure:
     width, height = (math.ceil(length) + 2 * margin for length in (layout.width, layout.height))
     ground = f'<rect width="{width}" height="{height}" fill="{paper}"/>' if paper else ""
     content = f'{ground}<g transform="translate({margin} {margin})">{elements}</g>'

@@ -161,9 +161,9 @@ class Pen:
         colour = self._colour_of_arrow(arrow)
         svg = self.line(points, colour, is_dashed=arrow.is_faulty_link)
         if arrow.heads is ArrowHeads.TO_PEER:
-            svg += _arrowhead(points[-2], points[-1], colour)
+            svg += arrowhead(points[-2], points[-1], colour)
         elif arrow.heads is ArrowHeads.TO_HUB:
-            svg += _arrowhead(points[1], points[0], colour)
+            svg += arrowhead(points[1], points[0], colour)
         return svg
 
     def arrow_label(self, arrow: DiagramArrow) -> Graphic:
@@ -181,7 +181,7 @@ class Pen:
         is_lost = arrow in (ClientArrow.LOST_REQUEST, ClientArrow.LOST_REPLY)
         start, end = (server, client) if is_reply else (client, server)
         colour = self.colours.bad if is_lost else self.colours.ink
-        return self.line([start, end], colour, is_dashed=is_lost) + _arrowhead(start, end, colour)
+        return self.line([start, end], colour, is_dashed=is_lost) + arrowhead(start, end, colour)
 
     def ruled(self, graphic: Graphic, drop: float, colour: str) -> Graphic:
         """Return a text with a line that lies ``drop`` below its middle."""
@@ -194,7 +194,7 @@ def _subscript(text: str) -> str:
     return f'<tspan baseline-shift="-{_SUBSCRIPT_DROP}" font-size="{size:g}">{text}</tspan>'
 
 
-def _arrowhead(start: FigurePoint, tip: FigurePoint, colour: str) -> str:
+def arrowhead(start: FigurePoint, tip: FigurePoint, colour: str) -> str:
     angle = math.degrees(math.atan2(tip.y - start.y, tip.x - start.x))
     transform = f"translate({tip.x:.1f} {tip.y:.1f}) rotate({angle:.1f})"
     return f'<path d="{_ARROWHEAD}" fill="{colour}" transform="{transform}"/>'

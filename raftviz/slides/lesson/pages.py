@@ -12,6 +12,7 @@ from raft.printable import printable
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.public_markdown import public_markdown
 from raftviz.lesson.quiz.questions import Quiz
+from raftviz.picture.figure.sequence import SequenceDiagram
 from raftviz.presenter.hiding import secrets_on_page
 from raftviz.presenter.pages.markdown import parse
 from raftviz.presenter.sheet import Blocks, ChoiceMark, Kind
@@ -58,13 +59,18 @@ def lesson_deck(
     title = printable(lesson.title)
     pages = [Slide(title, is_cover=True)] if is_whole else []
     exposures = [list(_exposures_of(take.step, edition).values()) for take in takes]
+    warnings = []
     for take, stills in zip(takes, stills_of(takes, exposures, theme), strict=True):
         pages += _StepPages.of(take, stills, edition).pages()
+        *_, last = stills.values()  # the earlier ones may precede the task
+        if last.fallback and not is_handout:
+            where = f"step {take.index + 1}, {printable(take.step.title)}"
+            warnings.append(f"{where}: {last.fallback.warning}")
     ending = *summary_of(lesson), *further_reading(lesson)
     has_secrets = is_handout or all(step.par for step in lesson.steps)
     if ending and is_whole and not has_secrets:
         pages.append(Slide("Summary", body=ending, bookmark="Summary"))
-    return Deck(title, tuple(pages), lesson.language)
+    return Deck(title, tuple(pages), lesson.language, tuple(warnings))
 
 
 def _as_prediction(step: Step) -> Step:
@@ -166,7 +172,7 @@ class _StepPages:
             picture=None if listing else still.picture,
             body=(*code_block(listing or still.given_logs), *body) if body else (),
             strip=still.strip,
-            group=layout_of(self.take),
+            group=(layout_of(self.take), isinstance(still.diagram, SequenceDiagram)),
         )
 
     @property

@@ -16,8 +16,10 @@ from raftviz.model.view import ClusterView
 from raftviz.picture.content.header import HeaderFacts, wording_of
 from raftviz.picture.describer.cluster import diagram_of
 from raftviz.picture.describer.focus import Focus, usual_marks
+from raftviz.picture.describer.sequence.page import Fallback, sequence_of
 from raftviz.picture.figure.diagram import Diagram
 from raftviz.picture.figure.drawer import SLIDE_HEIGHT
+from raftviz.picture.figure.sequence import SequenceDiagram
 from raftviz.presenter.hiding import hidden_in
 from raftviz.presenter.presentation import step_presentation
 from raftviz.presenter.sheet import Kind
@@ -28,6 +30,7 @@ from raftviz.slides.figures import HEIGHT_ABOVE_CAPTION, pictures_of
 from raftviz.slides.lesson.given_logs import given_logs
 from raftviz.slides.lesson.takes import Take
 from raftviz.slides.shots import narration
+from raftviz.viewer.copies import copy_of
 from raftviz.viewer.lesson import LessonPresentation
 from raftviz.viewer.panel_names import LOGS
 from raftviz.viewer.screen import ScreenState
@@ -47,7 +50,7 @@ class Exposure(NamedTuple):
 class Still:
     """What a page shows of an exposure."""
 
-    diagram: Diagram | None
+    diagram: Diagram | SequenceDiagram | None
     """None if the step is only text, and while the question is about given logs."""
     caption: str
     strip: tuple[Text, ...]
@@ -56,6 +59,8 @@ class Still:
     """Those logs, as text."""
     picture: Picture | None = None
     """The diagram, once it is drawn."""
+    fallback: Fallback | None = None
+    """Why the diagram is not the sequence diagram that the step asks for."""
 
 
 Stills = dict[Exposure, Still]
@@ -114,6 +119,7 @@ class Studio:
         if step.is_text_only:
             return dict.fromkeys(exposures, Still(diagram=None, caption="", strip=()))
         self._set_scene(take)
+        before = copy_of(self._state.view) if step.wants_sequence else None
         stills = {}
         news: Sequence[Event] = ()
         for exposure in dict.fromkeys(exposures):
@@ -130,7 +136,7 @@ class Studio:
             if (logs := given_logs(step)) and not exposure.is_after_experiment:
                 stills[exposure] = Still(diagram=None, caption="", strip=(), given_logs=logs)
             else:
-                stills[exposure] = self._still(step, news)
+                stills[exposure] = self._still(step, news, before)
         return stills
 
     def _set_scene(self, take: Take) -> None:
@@ -151,11 +157,16 @@ class Studio:
         frozen = ClockChanged(last.virtual_time, last.monotonic_time, rate=0.0)
         self._state.fold([*events, replace(last, what=frozen)], last.monotonic_time)
 
-    def _still(self, step: Step, news: Sequence[Event]) -> Still:
+    def _still(self, step: Step, news: Sequence[Event], before: ClusterView | None) -> Still:
+        """Return the present still. Only a step that wants a sequence diagram has ``before``."""
         state = self._state
         state.shown.caption.settle(state.view)
         focus = Focus(state, _marks_of(step, state), news)
-        return Still(diagram_of(focus), narration(state), () if step.plays else _strip(focus))
+        caption, strip = narration(state), () if step.plays else _strip(focus)
+        sequence = None if before is None else sequence_of(focus, before, news)
+        if isinstance(sequence, SequenceDiagram):
+            return Still(sequence, caption, strip)
+        return Still(diagram_of(focus), caption, strip, fallback=sequence)
 
 
 def _marks_of(step: Step, state: ScreenState) -> Marks:

@@ -11,6 +11,7 @@ from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.lesson.parsing.parser import parse
 from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
 from raftviz.picture.figure.diagram import EntryLook, ServerLook
+from raftviz.picture.figure.sequence import SequenceDiagram
 from raftviz.presenter.hiding import hidden_in, secrets_on_page
 from raftviz.presenter.stages import Stage
 from raftviz.slides.description import description_of
@@ -18,6 +19,7 @@ from raftviz.slides.lesson.edition import Edition
 from raftviz.slides.lesson.pages import lesson_deck
 from raftviz.slides.lesson.pictures import Exposure, Studio
 from raftviz.slides.lesson.takes import takes_of
+from raftviz.slides.sequences import sequence_description
 from tests.raftviz.picture.figure.reading import words
 from tests.support.cases import thorough
 
@@ -28,7 +30,7 @@ WORDS_OF_PARTS = {
     ScreenPart.TERMS: r"\bterm\b|\bt\d",
     ScreenPart.TIMERS: r"timer|lease \d|\bago\b",
     ScreenPart.LOGS: r"[Ii]ndex \d|snapshot|overwritten",
-    ScreenPart.COMMIT: r"(commit|match|next)Index|: (not )?committed|counts copies",
+    ScreenPart.COMMIT: r"(commit|match|next)Index|commits|: (not )?committed|counts copies",
     ScreenPart.STATE: r"\b(state|data) \w+=|executed",
     ScreenPart.RPCS: r"RequestVote|PreVote|AppendEntries|InstallSnapshot|TimeoutNow",
     ScreenPart.REMARKS: r"on \d+ of|\bIn C_|lease \d|last included|1–\d+[,:] \w+=|=\w+ over",
@@ -50,6 +52,12 @@ def stills_of(lesson, *numbers):
             for stage, is_done in ((Stage.TEXT, False), (Stage.EXPLANATION, True))
         ]
         yield step, studio.stills(take, exposures)
+
+
+def all_of(diagram):
+    if isinstance(diagram, SequenceDiagram):
+        return sequence_description(diagram)
+    return description_of(replace(diagram, is_about_logs=True))
 
 
 @cache
@@ -81,13 +89,15 @@ def test_no_figure_of_a_built_in_lesson_has_a_hidden_part(name):
             figures += 1
             hidden = hidden_in(step, exposure.secrets)
             strip = (getattr(text, "text", text) for text in still.strip)
-            shown = "\n".join([description_of(replace(still.diagram, is_about_logs=True)), *strip])
+            shown = "\n".join([all_of(still.diagram), *strip])
             for part in hidden & WORDS_OF_PARTS.keys():
                 assert not re.search(WORDS_OF_PARTS[part], shown), (step.id, part)
+            is_sequence = isinstance(still.diagram, SequenceDiagram)
             if ScreenPart.ROLES in hidden:
-                looks = {server.look for server in still.diagram.servers.values()}
+                cards = still.diagram.heads if is_sequence else still.diagram.servers
+                looks = {card.look for lane, card in cards.items() if lane > 0}
                 assert looks <= {ServerLook.FOLLOWER, ServerLook.DOWN}, step.id
-            if ScreenPart.COMMIT in hidden:
+            if ScreenPart.COMMIT in hidden and not is_sequence:
                 looks = {entry.look for _, entry in still.diagram.shown_entries}
                 assert EntryLook.STORED not in looks, step.id
     assert figures

@@ -39,9 +39,10 @@ def deck_of(name, *numbers, edition=Edition.CLASS):
 def steps_with_pages(name):
     """Yield each step of a lesson that is no tour, with its pages."""
     steps = load(name).steps
-    for group, pages in groupby(deck_of(name).pages, key=lambda page: page.group):
-        if isinstance(group, int):
-            yield steps[group], list(pages)
+    of_steps = (page for page in deck_of(name).pages if page.group is not None)
+    for layout, pages in groupby(of_steps, key=lambda page: page.group[0]):
+        if isinstance(layout, int):
+            yield steps[layout], list(pages)
 
 
 def text_of(*texts):
@@ -97,7 +98,7 @@ def test_a_picture_keeps_its_size_and_no_text_names_a_key(name):
     for step, pages in steps_with_pages(name):
         drawings = [page.picture.drawing for page in pages if page.picture]
         sizes = {(figure.width, figure.height) for figure in drawings}
-        assert len(sizes) == 1 or (step.conceal and len(sizes) == 2), step.title
+        assert len(sizes) in (1, 2 if step.conceal or step.wants_sequence else 1), step.title
         assert all(page.picture.description for page in pages if page.picture)
         assert not INSTRUCTION.search(text_of(*(text for page in pages for text in page.body)))
 

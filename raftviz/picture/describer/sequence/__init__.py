@@ -1,0 +1,1 @@
+"""Describes a page's news as a sequence diagram, in place of the cluster's state."""
