@@ -142,7 +142,9 @@
   let tallest = tallest-body(slides, largest, width)
   let legible = calc.min(legible-scale, scale-above(min-text-height))
   let for-prose = calc.max(scale-above(tallest + 2 * (max-gap - gap)), legible)
-  let questions = slides.map(up-to-last-choice)
+  // Each size of a text is set anew, which is slow. Choices matter only if some text does not fit.
+  let is-tight = scale-above(tallest) < calc.min(widest, legible)
+  let questions = if is-tight { slides.map(up-to-last-choice) } else { () }
   let for-choices = questions.map(slide => scale-above(tallest-body((slide,), smallest, width)))
   let scale = calc.min(widest, for-prose, ..for-choices.filter(scale => scale >= min-scale))
   let spare = room - scale * extent.height - gap - tallest
@@ -221,7 +223,7 @@
 #let start-of-overflow(slide, width, room) = {
   let fits(body, size) = tallest-body((slide + (body: body),), size, width) <= room + 0.01pt
   let (largest, .., smallest) = sizes-with-picture
-  if fits(slide.body, smallest) { return none }
+  if fits(slide.body, largest) or fits(slide.body, smallest) { return none }
   if not fits(up-to-last-choice(slide).body, smallest) {
     return slide.body.position(node => is-rigid(node) or is-asked(node))
   }

@@ -96,7 +96,7 @@ def _compiler(template: str, content: object, fonts: typst.Fonts) -> typst.Compi
 def _drawn_characters(content: object) -> set[str]:
     """Return the characters beyond ASCII in the texts and the pictures of a deck's content."""
     match content:
-        case str():
+        case str() if not content.isascii():
             return {each for each in set(content) if not each.isascii() and has_glyph(each)}
         case list():
             return set().union(*map(_drawn_characters, content))
