@@ -405,6 +405,6 @@ README = (ROOT / "lessons" / "README.md").read_text()
 def test_the_example_of_the_readme_is_a_lesson() -> None:
     (example,) = re.findall(r"^````markdown\n(.*?)^````$", README, flags=re.M | re.S)
     read = parse("example", example, "lessons/README.md")
-    assert (read.format, read.stated_rate) == (9, "auto")
+    assert (read.format, read.stated_rate) == (10, "auto")
     assert read.steps[0].question is not None
     assert read.steps[0].goal is not None
