@@ -75,7 +75,7 @@ def _heading(situation: ReaderSituation) -> str:
 
 
 def _warning_about_skipping(situation: ReaderSituation) -> str:
-    if situation.state.lesson.is_quiz:
+    if situation.guide.quiz_answers is not None:
         return "Not answered yet"
     return SKIPPING_KEEPS_SOLVED if situation.run.was_solved_earlier else SKIPPING_LEAVES_OPEN
 

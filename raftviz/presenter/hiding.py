@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import assert_never
 
 from raftviz.lesson.lesson import PARTS, Step
-from raftviz.lesson.secrecy import Secret, StepProgress, secrets_of
+from raftviz.lesson.secrecy import IN_THE_EVENTS, Secret, StepProgress, secrets_of
 from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.presenter.stages import BEFORE_THE_ANSWER, Stage
@@ -42,6 +42,8 @@ def hidden_in(step: Step, secrets: frozenset[Secret]) -> frozenset[ScreenPart]:
     hidden = {part for part in PARTS if part in step.hidden}
     for secret in secrets:
         hidden |= _parts_that_show(secret)
+    if not secrets.isdisjoint(IN_THE_EVENTS):
+        hidden.add(ScreenPart.EVENTS)
     if step.plays and step.hidden:
         hidden |= HIDDEN_IN_TOUR
     return frozenset(hidden)

@@ -46,6 +46,7 @@ from raftviz.presenter.situation import ReaderSituation
 from raftviz.presenter.stages import BEFORE_THE_ANSWER, Stage, block
 from raftviz.presenter.trail import LessonVisit, TaskState, Trail, Waypoint
 from raftviz.presenter.visits import approach, place_of, state_of, visit_of
+from raftviz.script.example import NO_EXAMPLE
 from raftviz.viewer.keys import next_in_cycle
 from raftviz.viewer.lesson import LessonPresentation
 from raftviz.viewer.panel_names import AUTO, LESSON
@@ -164,14 +165,8 @@ class LessonNavigator:
         """The step's subject, and the parts of the screen that would give its answer away."""
         run = self.run
         if run is None:
-            first = step_presentation(self.lesson.steps[0], 0)
-            return LessonPresentation(
-                main_picture=first.main_picture,
-                is_text_only=first.is_text_only,
-                is_guided=True,
-                is_touring=self.guide.is_tour,
-                is_on_script=self.guide.is_tour,
-            )
+            first = step_presentation(self.lesson.steps[0], 0, plays=self.guide.is_tour)
+            return replace(first, step=None, commands=(), marks=None, example=NO_EXAMPLE)
         return presentation_of(self.situation(run))
 
     @property
@@ -586,7 +581,7 @@ class LessonNavigator:
         if self.revisits.is_active:
             if not self._shows_step_of_open_question:
                 self.state.prompt.notice = (
-                    FINAL_ANSWER if self.state.lesson.is_quiz else CLOSED_QUESTION
+                    CLOSED_QUESTION if self.guide.quiz_answers is None else FINAL_ANSWER
                 )
                 return
             self.revisits.end()

@@ -9,8 +9,7 @@ from raft.core.messages import ServerId
 from raftviz.lesson.challenge.allowed import AllowedMoves
 from raftviz.lesson.lesson import Step
 from raftviz.lesson.referee.moves import ANY
-from raftviz.lesson.secrecy import IN_THE_EVENTS, Secret
-from raftviz.model.screen_parts import FigureMark, ScreenPart
+from raftviz.model.screen_parts import FigureMark, PictureOption, ScreenPart, Staging
 from raftviz.presenter.hiding import HIDDEN_IN_TOUR, NOTHING, hidden_in, secrets_in
 from raftviz.presenter.situation import ReaderSituation
 from raftviz.presenter.stages import Stage
@@ -18,60 +17,74 @@ from raftviz.script.subject import resolve_subject
 from raftviz.viewer.lesson import LessonPresentation
 from raftviz.viewer.panel_names import CLUSTER
 
+_FOR_BEGINNERS = frozenset(
+    {PictureOption.RESULTS_ON_CARDS, PictureOption.CLEAR_WIRES, PictureOption.PLAIN_LOGS}
+)
+
 
 def presentation_of(situation: ReaderSituation) -> LessonPresentation:
     """Return how the rest of the screen presents the step."""
     run = situation.run
     subject = run.step.subject if run.ready and not situation.is_finished else ""
     playback = situation.guide.playback
-    secrets = _secrets(situation)
-    is_touring = situation.guide.is_tour and not situation.is_finished
+    plays = situation.guide.is_tour and not situation.is_finished
+    keeps_scene = plays or (playback is not None and playback.repeats_scene)
+    usual = step_presentation(run.step, run.index, plays=plays)
+    is_quiz = situation.guide.quiz_answers is not None
     return replace(
-        step_presentation(run.step, run.index),
-        hidden=_hidden(situation, secrets),
-        has_secret_events=not secrets.isdisjoint(IN_THE_EVENTS),
+        usual,
+        options=usual.options | {PictureOption.STACKED_ENTRIES} if is_quiz else usual.options,
+        hidden=_hidden(situation),
         subject=resolve_subject(subject, situation.state.live.view.leader),
         verbs=_verbs(situation),
         targets=frozenset() if run.step.conceal else _ids_in(run.pending_moves[:1]),
         allowed_moves=_allowed_moves(situation),
         leaves_targets_open=run.lesson.is_graded and bool(run.step.par),
-        is_quiz=situation.guide.quiz_answers is not None,
-        is_touring=is_touring,
-        is_on_script=is_touring and not situation.has_left_script,
+        is_on_script=plays and not situation.has_left_script,
         is_setting_up=situation.is_unwatched,
-        repeats_scene=playback is not None and playback.repeats_scene,
-        is_hurried=situation.is_hurried,
+        holds_picture=situation.is_unwatched and keeps_scene,
+        keeps_news=situation.is_hurried,
         is_voting=situation.state.display.in_class and situation.awaits_answer,
         shows_task=situation.stage is Stage.TASK,
         holds_goal=run.holds_goal,
     )
 
 
-def step_presentation(step: Step, index: int) -> LessonPresentation:
-    """Return what a step does to the picture in all its stages, on the screen or in a deck."""
+def step_presentation(step: Step, index: int, *, plays: bool) -> LessonPresentation:
+    """Return what a step does to the picture in all its stages, on the screen or in a deck.
+
+    ``plays`` says whether the step plays by itself, as in a tour.
+    """
+    options = {PictureOption.PUBLIC_VERDICTS}
+    if plays:
+        options |= _FOR_BEGINNERS
+    if FigureMark.TIMERS in (step.figure_marks or ()):
+        options.add(PictureOption.CLOCK)
     return LessonPresentation(
+        options=frozenset(options),
+        staging=Staging.TEXT_BELOW if plays else _staging(step),
         main_picture=CLUSTER if step.is_text_only else step.layout,
-        is_text_only=step.is_text_only,
         step=index,
         commands=step.solution,
         marks=step.marks,
-        cites_time=FigureMark.TIMERS in (step.figure_marks or ()),
         example=step.example,
         is_guided=True,
-        is_challenge=bool(step.par),
+        is_on_script=plays,
         has_goal_caption=step.goal_caption,
     )
 
 
-def _secrets(situation: ReaderSituation) -> frozenset[Secret]:
-    return frozenset() if situation.is_finished else secrets_in(situation.stage, situation.run)
+def _staging(step: Step) -> Staging:
+    if step.is_text_only:
+        return Staging.TEXT_ONLY
+    return Staging.WITH_CLUSTER if step.par else Staging.USUAL
 
 
-def _hidden(situation: ReaderSituation, secrets: frozenset[Secret]) -> frozenset[ScreenPart]:
+def _hidden(situation: ReaderSituation) -> frozenset[ScreenPart]:
     """Return what the screen hides now. A quiz withholds answers until it has all of them."""
     run = situation.run
     if not situation.is_finished:
-        hidden = hidden_in(run.step, secrets)
+        hidden = hidden_in(run.step, secrets_in(situation.stage, run))
     elif situation.guide.is_tour and situation.is_playing:
         hidden = HIDDEN_IN_TOUR  # the last step plays to its end
     else:

@@ -43,7 +43,7 @@ def page_shots(clips: Sequence[Clip], theme: str, parts: tuple[str, ...]) -> lis
         playback.skip(clip)
         if parts == (CLUSTER,):
             playback.hide(ScreenPart.LOGS)
-        focus = Focus(state, _marks_of(clip, state, parts), clip.news)
+        focus = Focus(state, _marks_of(clip, state, parts), clip.news, is_sequel=True)
         events = [*clip.before, *clip.events]
         sequence = None if before is None else sequence_of(focus, before, events)
         if isinstance(sequence, SequenceDiagram):

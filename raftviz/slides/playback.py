@@ -8,11 +8,11 @@ from dataclasses import replace
 from itertools import takewhile
 
 from raftviz.model import events as ev
-from raftviz.model.pace import INSTANT, NOMINAL_RATE, Guidance
+from raftviz.model.pace import INSTANT, NOMINAL_RATE
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.script.subject import Subject
 from raftviz.slides.clips import Clip
-from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.lesson import IN_SCENES
 from raftviz.viewer.motion import COMMAND_INTERVAL, STILL, next_move
 from raftviz.viewer.screen import ScreenState
 
@@ -30,7 +30,7 @@ class ClipPlayback:
         self._real = 0.0
         """The seconds that have been played."""
         self._next_frame = 0.0
-        self.presentation = LessonPresentation(in_walkthrough=True)
+        self.presentation = IN_SCENES
         state.follow(self)
 
     @property
@@ -81,14 +81,14 @@ class ClipPlayback:
 
     def _begin(self, clip: Clip) -> None:
         state = self._state
-        self.presentation = LessonPresentation(
+        self.presentation = replace(
+            IN_SCENES,
             subject=Subject(labels=clip.scene.subject.labels),
             example=clip.scene.example,
             main_picture=clip.scene.layout,
-            in_walkthrough=True,
         )
         state.update_lesson()
-        state.live.pacer.guidance = Guidance.WALKTHROUGH
+        state.live.pacer.guidance = state.guidance
         self._jump(clip.before, clip.start)
         if clip.before:
             state.forget_set_up()

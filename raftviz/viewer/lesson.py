@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
 from raft.core.messages import ServerId
-from raftviz.model.screen_parts import ALL_MARKS, LogMark, ScreenPart
+from raftviz.model.pace import Guidance
+from raftviz.model.screen_parts import ALL_MARKS, LogMark, PictureOption, ScreenPart, Staging
 from raftviz.script.example import NO_EXAMPLE, Example
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.style.widths import Piece, Pieces
@@ -23,12 +24,11 @@ class LessonPresentation:
     """What the open lesson or walkthrough hides, labels and points at; by default, nothing."""
 
     hidden: frozenset[ScreenPart] = frozenset()
-    has_secret_events: bool = False
-    """Whether an explorer that hides nothing would give an answer away."""
+    options: frozenset[PictureOption] = frozenset()
+    staging: Staging = Staging.USUAL
+    guidance: Guidance = Guidance.NONE
     main_picture: str = CLUSTER
     """The panel that the current step is about: the cluster or the logs."""
-    is_text_only: bool = False
-    """Whether the step shows nothing of the cluster, and its text takes the picture's place."""
     step: int | None = None
     """The index of the current step or scene. Log entries keep their size while it lasts."""
     commands: tuple[str, ...] = ()
@@ -37,8 +37,6 @@ class LessonPresentation:
     """What the current step points at."""
     marks: frozenset[LogMark] | None = None
     """The marks on the logs that the current step lists; None if it has no list."""
-    cites_time: bool = False
-    """Whether the step lists the timers in its marks. A narrow header then keeps the clock."""
     example: Example = NO_EXAMPLE
     """The labels and indexes of the typed logs that the step shows."""
     liveness_bug_origins: tuple[int, ...] = ()
@@ -49,7 +47,8 @@ class LessonPresentation:
     """The commands that the open task names or allows. None stands for any."""
     targets: frozenset[ServerId] = frozenset()
     """The servers that the task's next move names by their ids."""
-    in_walkthrough: bool = False
+    takes_commands: bool = False
+    """Whether a command works while this scene is revisited: the lab first returns to it."""
     is_explored: bool = False
     """Whether the walkthrough is a run to investigate, with all keys, and not a presentation."""
     is_on_script: bool = False
@@ -58,20 +57,16 @@ class LessonPresentation:
     """Whether a walkthrough has played its last line."""
     experiment_start: int | None = None
     """The last event of a named scene that the user has left. Next and back then move by stops."""
-    is_challenge: bool = False
     allowed_moves: AllowedMoves | None = None
     """The rules of a challenge, while they are in force. No menu offers what they forbid."""
     leaves_targets_open: bool = False
     """Whether no key or button may choose whom a move affects, as that could solve homework."""
-    is_quiz: bool = False
-    is_touring: bool = False
-    """Whether a tour is being shown. Its cards then hold their servers' values."""
     is_setting_up: bool = False
     """Whether a scene is being set, which is not meant to be watched."""
-    repeats_scene: bool = False
-    """Whether a set-up only restores or finishes the scene on screen, as for a proof or a skip."""
-    is_hurried: bool = False
-    """Whether the set-up is a solution that is played at once, so that its news is the reader's."""
+    holds_picture: bool = False
+    """Whether the panels keep what they show meanwhile, and change together with the text."""
+    keeps_news: bool = False
+    """Whether the captions and the list of events tell afterwards what has set the scene."""
     is_voting: bool = False
     """Whether a class has yet to answer the step's question."""
     shows_task: bool = False
@@ -82,17 +77,13 @@ class LessonPresentation:
     """Whether that picture has a caption."""
 
     @property
-    def holds_picture(self) -> bool:
-        """Whether the panels keep what they show, until a tour, a quiz or a skip has its scene.
-
-        The scene's sentence and its first picture then appear in the same frame.
-        """
-        return self.is_setting_up and (self.is_touring or self.repeats_scene)
+    def is_text_only(self) -> bool:
+        return self.staging is Staging.TEXT_ONLY
 
     @property
     def withholds_events(self) -> bool:
         """Whether the guests' explorers get no events: these are secret, or only set a scene."""
-        return self.has_secret_events or self.is_setting_up
+        return ScreenPart.EVENTS in self.hidden or self.is_setting_up
 
     @property
     def hides_captions(self) -> bool:
@@ -114,6 +105,13 @@ class LessonPresentation:
 
 
 FREE_PLAY = LessonPresentation()
+IN_SCENES = LessonPresentation(
+    options=frozenset({PictureOption.ALL_ENTRIES, PictureOption.VIOLATION_NOTES}),
+    staging=Staging.SCENES,
+    guidance=Guidance.WALKTHROUGH,
+    keeps_news=True,
+)
+"""What all scenes of a script share, on the screen or in a deck."""
 
 
 class Presenter(Protocol):

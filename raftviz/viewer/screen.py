@@ -21,7 +21,7 @@ from raftviz.explain.statement import Statement
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.journal import Flight
 from raftviz.model.pace import Guidance
-from raftviz.model.screen_parts import ALL_MARKS, LogMark, ScreenPart
+from raftviz.model.screen_parts import ALL_MARKS, LogMark, PictureOption, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.values import program_warnings
 from raftviz.model.view import ClusterView
@@ -153,8 +153,8 @@ class ScreenState:
 
     @property
     def revisits_scene(self) -> bool:
-        """Whether a walkthrough shows an earlier scene. A command first returns the lab to it."""
-        return self.revisited is not None and self.revisited.in_walkthrough
+        """Whether an earlier scene is shown, to which a command first returns the lab."""
+        return self.revisited is not None and self.revisited.takes_commands
 
     @property
     def is_in_past(self) -> bool:
@@ -189,7 +189,7 @@ class ScreenState:
             return
         self._lesson = lesson
         has_set_scene = before.is_setting_up and not lesson.is_setting_up
-        if has_set_scene and not (before.in_walkthrough or before.is_hurried):
+        if has_set_scene and not before.keeps_news:
             self.forget_news_of_set_up()
         if lesson.holds_goal and not before.holds_goal:
             self._goal_shown_at = self.real_now
@@ -236,13 +236,14 @@ class ScreenState:
     def shows_as_committed(self, server: ServerView, index: int, term: Term) -> bool:
         """Return whether a server's entry is drawn as committed.
 
-        A server goes by its own commitIndex, and a crashed one by the last that it had. In a tour,
-        a restarted server also keeps the marks that it had, because a beginner would otherwise see
-        a commit undone. Until a lesson introduces commitment, every entry counts.
+        A server goes by its own commitIndex, and a crashed one by the last that it had. In plain
+        logs, a restarted server also keeps its marks, because a beginner would otherwise see a
+        commit undone. Until a lesson introduces commitment, every entry counts.
         """
         if ScreenPart.COMMIT in self.lesson.hidden or index <= server.last_commit_index:
             return True
-        knew_before_restart = self.lesson.is_touring and index <= server.commit_index_at_exit
+        keeps_marks = PictureOption.PLAIN_LOGS in self.lesson.options
+        knew_before_restart = keeps_marks and index <= server.commit_index_at_exit
         return knew_before_restart and self.shown.committed.has(index, term)
 
     @property
@@ -293,8 +294,8 @@ class ScreenState:
     @property
     def guidance(self) -> Guidance:
         """What leads the user besides the captions. A lesson's steps tell the lab themselves."""
-        if self._lesson.in_walkthrough:
-            return Guidance.WALKTHROUGH
+        if self._lesson.guidance is not Guidance.NONE:
+            return self._lesson.guidance
         return Guidance.INVITATION if self.invitation.is_shown else Guidance.NONE
 
     @property

@@ -242,7 +242,7 @@ class Controls:
         now["theme"] = self._explorer.appearance.theme
         now["inClass"] = self._state.display.in_class
         lesson = self._explorer.panels.lesson
-        is_presented = self._state.display.in_class or self._state.lesson.in_walkthrough
+        is_presented = self._state.display.in_class or self._explorer.panels.walkthrough is not None
         now["isReading"] = lesson is not None and not is_presented
         now["isTextOnly"] = self._is_text_only
         if self._state.live.view.servers and not self._state.lesson.is_setting_up:

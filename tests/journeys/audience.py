@@ -96,6 +96,10 @@ class Audience:
     def run(self):
         return self.lesson.run
 
+    @property
+    def is_in_quiz(self):
+        return self.lesson.guide.quiz_answers is not None
+
     def press(self, *keys):
         """Press keys by their names in the manual. One that starts with ":" is a whole command."""
         for key in keys:

@@ -124,7 +124,7 @@ class StepWatcher:
         starts = [y for y, tail in enumerate(tails) if tail.startswith(question)]
         if starts:
             self.require_steady("the question's row", starts[-1])
-        elif self.stage.stage in (Stage.TASK, Stage.VERDICT) or self.audience.state.lesson.is_quiz:
+        elif self.stage.stage in (Stage.TASK, Stage.VERDICT) or self.audience.is_in_quiz:
             self.require(False, "the question is missing")
 
     def check_picture(self):

@@ -39,10 +39,10 @@ def test_presses_across_the_end_of_a_lesson_reveal_no_answer(in_class):
         audience.press("PgDn")
         with no_frames(audience):
             audience.press(*["PgDn"] * BURST, "a")
-        assert audience.state.lesson.is_quiz
+        assert audience.is_in_quiz
         assert (audience.run.index, audience.run.answers) == (0, {})
         audience.press("PgUp")
-        assert audience.state.lesson.is_quiz
+        assert audience.is_in_quiz
         audience.press("PgDn", "PgDn")
         assert 0 in audience.run.answers
 

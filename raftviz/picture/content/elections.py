@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from raftviz.explain.ballots import denied_candidate, voters_in
 from raftviz.model.quorum import voters_of, votes_of
+from raftviz.model.screen_parts import PictureOption
 from raftviz.model.server_view import ServerView
 from raftviz.model.tally import Tally
 from raftviz.model.view import ClusterView
@@ -56,7 +57,8 @@ def _recent_win(leader: ServerView, state: ScreenState) -> Tally | None:
     """
     view = state.view
     if state.lesson.is_guided:
-        return winning_votes(leader, view) if state.lesson.is_touring else None
+        is_wanted = PictureOption.RESULTS_ON_CARDS in state.lesson.options
+        return winning_votes(leader, view) if is_wanted else None
     if leader.election.granted and leader.id in state.caption.winners:
         return votes_of(leader, view)
     is_recent = view.time - leader.election.won_at < view.settings.election_timeout_min

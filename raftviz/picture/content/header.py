@@ -14,7 +14,7 @@ from raftviz.model.checkers.properties import LINEARIZABILITY
 from raftviz.model.events import Mismatch, Outcome
 from raftviz.model.operation_view import OperationView
 from raftviz.model.pace import PacePhase
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import PictureOption, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.values import enabled_options
@@ -64,11 +64,10 @@ Fact = list[Form]
 
 
 class HeaderFacts:
-    """The header's facts about a state. ``has_guide`` says that a lesson or walkthrough is open."""
+    """The header's facts about a state."""
 
-    def __init__(self, state: ScreenState, *, has_guide: bool) -> None:
+    def __init__(self, state: ScreenState) -> None:
         self._state = state
-        self._has_guide = has_guide
 
     def by_name(self) -> dict[str, Fact]:
         """Return the facts, without those that a lesson hides."""
@@ -239,15 +238,10 @@ class HeaderFacts:
         return _badges("stalled", STALL_TEXTS[stall.kind], emphasis=Emphasis.WARNING)
 
     def violated_properties(self) -> list[str]:
-        """Return the names of the violated properties, the ``PUBLIC`` ones first.
-
-        Those are linearizability and Raft's safety properties. During a lesson the others are left
-        out, because they would give away which rule was broken on purpose.
-        """
+        """Return the names of the violated properties, the ``PUBLIC`` ones first."""
         names = self._state.view.violations
         public = [name for name in names if name in PUBLIC]
-        is_lesson = self._has_guide and not self._state.lesson.in_walkthrough
-        if is_lesson:
+        if PictureOption.PUBLIC_VERDICTS in self._state.lesson.options:
             return public
         return public + [name for name in names if name not in PUBLIC]
 
@@ -266,7 +260,7 @@ class HeaderFacts:
         if not broken:
             return []
         texts = ["BROKEN", "BROKEN ON PURPOSE"]
-        if not self._has_guide:
+        if not self._state.has_presenter:
             texts.append(f"BROKEN ON PURPOSE: {broken_text(broken)}")
         return _badges(*texts, emphasis=Emphasis.BAD)
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from raft.core.messages import EntryKind
 from raft.machine.kv import Get
 from raftviz.model.key_value import command_text, commands_of
-from raftviz.model.screen_parts import LogMark, ScreenPart
+from raftviz.model.screen_parts import LogMark, PictureOption, ScreenPart
 from raftviz.model.server.log import LogChange
 from raftviz.model.server_view import ServerView
 from raftviz.picture.content.entries import ranges
@@ -40,10 +40,11 @@ def cites_machines(state: ScreenState) -> bool:
 def shows_machines(state: ScreenState) -> bool:
     """Return whether the logs show the state machines, once any holds a value or a session.
 
-    In a tour, the cards hold their values. Under load, they change too fast to be read. A step
-    that cites them also shows that they lack what is committed, as after a restart.
+    Under load, they change too fast to be read. A step that cites them also shows that they lack
+    what is committed, as after a restart.
     """
-    if ScreenPart.STATE in state.lesson.hidden or state.lesson.is_touring or state.view.load:
+    are_on_cards = PictureOption.RESULTS_ON_CARDS in state.lesson.options
+    if ScreenPart.STATE in state.lesson.hidden or are_on_cards or state.view.load:
         return False
     if cites_machines(state) and state.shown.committed.last:
         return True

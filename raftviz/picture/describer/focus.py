@@ -31,6 +31,8 @@ class Focus:
     marks: Marks
     news: Sequence[Event] = ()
     """The events since the page's scene was set."""
+    is_sequel: bool = False
+    """Whether the page continues a script, whose earlier pages have shown all but the news."""
 
     @property
     def view(self) -> ClusterView:
@@ -43,7 +45,7 @@ class Focus:
     @property
     def reproduces_figure(self) -> bool:
         """Whether a script builds given logs. Its faults and messages are only a means."""
-        return self.state.lesson.in_walkthrough and self.state.lesson.is_figure
+        return self.is_sequel and self.state.lesson.is_figure
 
     def may_show(self, *parts: ScreenPart) -> bool:
         """Return whether the lesson hides none of the parts."""

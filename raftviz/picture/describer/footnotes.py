@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from raftviz.model.groups import groups_of
-from raftviz.model.screen_parts import FigureMark, ScreenPart
+from raftviz.model.screen_parts import FigureMark, PictureOption, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.sessions import newest_session, servers_by_progress
 from raftviz.model.snapshots import snapshot_of
@@ -30,13 +30,13 @@ MAX_NAMED_RULES = 3
 def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
     """Yield the load and, unless a lesson says it, a violation."""
     view = focus.view
-    header = HeaderFacts(focus.state, has_guide=True)
+    header = HeaderFacts(focus.state)
     facts = header.by_name()
     if view.load:
         is_measured = view.measured is not None and view.measured.seconds
         forms = facts["load"] if is_measured else facts["load"][:1]  # the other is its command
         yield DiagramNote(wording_of(forms, MAX_FACT), NoteTone.DIM)
-    if focus.state.lesson.in_walkthrough:
+    if PictureOption.VIOLATION_NOTES in focus.state.lesson.options:
         for name in header.violated_properties()[:1]:
             if name in PUBLIC or not view.broken:  # another only renames the broken rule
                 yield DiagramNote(f"{name} violated", NoteTone.NO)
@@ -44,7 +44,7 @@ def notes_on_cluster(focus: Focus) -> Iterator[DiagramNote]:
 
 def notes_on_broken_rules(focus: Focus) -> Iterator[DiagramNote]:
     """Yield how servers depart from Raft on purpose. A lesson's text says that, or asks it."""
-    if not focus.state.lesson.in_walkthrough:
+    if PictureOption.VIOLATION_NOTES not in focus.state.lesson.options:
         return
     breakers = [server for server in focus.view.servers.values() if not follows_figure_2(server)]
     rules = dict.fromkeys(rule for server in breakers for rule in server.host.broken)

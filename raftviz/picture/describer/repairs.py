@@ -48,7 +48,7 @@ class _AnsweredAppend(NamedTuple):
 def repairs_in(focus: Focus) -> Repairs:
     """Return the decisive check of each follower that a scene repairs, or has as its subject."""
     view = focus.view
-    is_wanted = focus.state.lesson.in_walkthrough and focus.has_mark(LogMark.CHECKS)
+    is_wanted = focus.is_sequel and focus.has_mark(LogMark.CHECKS)
     if not is_wanted or view.leader is None:
         return {}
     leader = view.servers[view.leader]

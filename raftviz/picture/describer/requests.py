@@ -57,7 +57,7 @@ def _shown(operations: Sequence[OperationView], focus: Focus) -> list[OperationV
         notable = [each for each in news if not _is_routine(each, latest, focus)]
         return notable if len(news) <= MAX_REQUESTS or len(notable) == 1 else []
     shown = [each for each in operations if each.outcome is None or each in news]
-    if shown or focus.state.lesson.in_walkthrough:  # there, an earlier page has had the latest
+    if shown or focus.is_sequel:  # an earlier page has had the latest
         return shown
     return [*rivals_of(latest, earlier), latest]
 
@@ -67,7 +67,7 @@ def _is_routine(operation: OperationView, latest: OperationView, focus: Focus) -
     if operation.outcome is not Outcome.OK:
         return False
     is_of_set_up = operation is not latest and not focus.is_news(operation.invoked_in)
-    return is_of_set_up or focus.state.lesson.in_walkthrough
+    return is_of_set_up or focus.is_sequel
 
 
 def _request(operation: OperationView, focus: Focus, client: str) -> DiagramRequest:

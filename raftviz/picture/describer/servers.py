@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from raft.core.events import EntriesTruncated, Role
 from raftviz.exam.reading.labels import leadership
-from raftviz.model.screen_parts import FigureMark, LogMark, ScreenPart
+from raftviz.model.screen_parts import FigureMark, LogMark, PictureOption, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.durations import duration_text
 from raftviz.model.text.snapshots import state_wordings
@@ -111,11 +111,11 @@ def _commit_index(server: ServerView) -> str:
 
 
 def _contents(server: ServerView, focus: Focus) -> dict[str, str]:
-    """Return what a server's state machine holds. A tour shows its latest write instead."""
+    """Return what a server's state machine holds, or only its latest write."""
     state = focus.state
     if not (focus.has_mark(LogMark.STATE) and focus.may_show(ScreenPart.STATE)):
         return {}
-    if state.lesson.is_touring:
+    if PictureOption.RESULTS_ON_CARDS in state.lesson.options:
         return {"data": latest_write(server, state)}
     if not shows_machines(state):
         return {}
@@ -145,7 +145,7 @@ def overwrite_notes(server: ServerView, focus: Focus) -> Iterator[DiagramNote]:
     if not focus.may_show(ScreenPart.LOGS, ScreenPart.TERMS):
         return
     truncations = (each for each in focus.news if isinstance(each.what, EntriesTruncated))
-    if focus.state.lesson.in_walkthrough and all(each.source != server.id for each in truncations):
+    if focus.is_sequel and all(each.source != server.id for each in truncations):
         return  # an earlier page has shown them
     if loss := loss_of(focus.state, server, is_busy=False):
         what = f"{loss.names[0]} " if loss.names else ""

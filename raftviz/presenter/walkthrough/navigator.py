@@ -26,7 +26,7 @@ from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.viewer.copies import copy_of
 from raftviz.viewer.keys import Button
-from raftviz.viewer.lesson import LessonPresentation
+from raftviz.viewer.lesson import IN_SCENES, LessonPresentation
 from raftviz.viewer.screen import ScreenState
 from raftviz.viewer.time_travel import TimeTravel
 
@@ -175,7 +175,8 @@ class WalkthroughNavigator:
         is_presented = self._walkthrough.is_staged and not self._walkthrough.ends_in_failure
         is_seeking = playback is not None and playback.is_seeking
         is_at_rest = playback is not None and playback.is_at_rest
-        return LessonPresentation(
+        return replace(
+            IN_SCENES,
             main_picture=scene.layout,
             step=self._narration.index_at(position),
             commands=tuple(line.text for line in scene.lines),
@@ -184,9 +185,9 @@ class WalkthroughNavigator:
             liveness_bug_origins=() if playback is None else playback.origins,
             is_guided=True,
             is_explored=not is_presented,
-            in_walkthrough=True,
+            takes_commands=True,
             is_setting_up=is_seeking,
-            repeats_scene=is_seeking and self._finishes_scene,
+            holds_picture=is_seeking and self._finishes_scene,
             is_on_script=is_presented and not (playback and playback.has_left_script),
             is_at_end=is_at_rest and position == self._stops[-1],
             experiment_start=self.experiment_start,

@@ -140,7 +140,7 @@ class Studio:
         return stills
 
     def _set_scene(self, take: Take) -> None:
-        presentation = replace(step_presentation(take.step, take.index), is_touring=take.step.plays)
+        presentation = step_presentation(take.step, take.index, plays=take.step.plays)
         self._present(replace(presentation, is_setting_up=True))
         self._fold(take.scene)
         self._present(presentation)
@@ -181,7 +181,7 @@ def _marks_of(step: Step, state: ScreenState) -> Marks:
 
 def _strip(focus: Focus) -> tuple[Text, ...]:
     """Return the time, any violation of safety and, if it is marked, the cluster's status."""
-    header = HeaderFacts(focus.state, has_guide=True)
+    header = HeaderFacts(focus.state)
     facts = {name: wording_of(fact, MAX_FACT) for name, fact in header.by_name().items()}
     alarm = block(Kind.BAD, facts.pop("safety", "")) if header.violated_properties() else ()
     if _has_unchecked_read(focus.view):  # "safe" would seem to vouch for it

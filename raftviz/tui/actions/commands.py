@@ -224,7 +224,7 @@ class CommandRunner:
     def _notice_of_past(self) -> str:
         """Why no command runs in the past, and how this viewer can leave it."""
         if self._state.revisited is not None:
-            return SETTING_UP if self._state.lesson.is_touring else REVISITED
+            return SETTING_UP if self._state.lesson.is_on_script else REVISITED
         if not self._state.has_keyboard:
             return PAST_WITHOUT_KEYS
         return PAST if self._state.can_fork else WATCHED_PAST

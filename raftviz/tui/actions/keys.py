@@ -119,10 +119,7 @@ class KeyRouter:
         if not self._state.display.in_class or panels.lesson is None or panels.diagram.display:
             return False
         if arrow in ("up", "down"):
-            return (
-                panels.scroll_target is panels.lesson_panel
-                and not self._state.lesson.in_walkthrough
-            )
+            return panels.scroll_target is panels.lesson_panel and panels.walkthrough is None
         return not panels.logs.can_scroll(1 if arrow == "older" else -1)
 
     def _accept_invitation(self) -> None:

@@ -157,7 +157,7 @@ class LessonOpener:
     def is_away_from_scene(self) -> bool:
         """Whether the cluster is not yet, or no longer, at the walkthrough's scene on screen."""
         state = self._state
-        is_seeking = state.lesson.in_walkthrough and state.lesson.is_setting_up
+        is_seeking = state.lesson.takes_commands and state.lesson.is_setting_up
         return (state.revisits_scene or is_seeking) and not state.is_read_only
 
     @property

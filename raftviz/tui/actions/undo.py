@@ -107,7 +107,7 @@ class Undo:
             return Answer(False, reason)
         if lab is None or (change := await _last_change(lab, state.live.view.sequence)) is None:
             return Answer(False, NOTHING_TO_UNDO)
-        is_lesson = self._panels.lesson is not None and not state.lesson.in_walkthrough
+        is_lesson = self._panels.lesson is not None and self._panels.walkthrough is None
         if is_lesson and not change.follows_scene:
             return Answer(False, NOTHING_TO_UNDO)
         return await self._fork_before(lab, change)

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from rich.style import Style
 from textual.geometry import Offset
 
+from raftviz.model.screen_parts import PictureOption
 from raftviz.model.text.titles import short_title
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.picture.content.emphasis import Emphasis
@@ -80,7 +81,8 @@ class Header(Panel):
         """Draw the items that fit, each in the longest form that the others leave room for."""
         self._drawn_time = self._facts.clock_text
         canvas.text(0, 0, " " * canvas.width, self._style())
-        rounds = ROUNDS_WITH_CLOCK if self.state.lesson.cites_time else ROUNDS
+        keeps_clock = PictureOption.CLOCK in self.state.lesson.options
+        rounds = ROUNDS_WITH_CLOCK if keeps_clock else ROUNDS
         forms, spare = _fitting(self._items(), canvas.width - 2, rounds)
         gap = WIDE_GAP if spare >= len(forms) * (WIDE_GAP - GAP) else GAP
         x = 1
@@ -119,7 +121,7 @@ class Header(Panel):
 
     @property
     def _facts(self) -> HeaderFacts:
-        return HeaderFacts(self.state, has_guide=self.guide_title is not None)
+        return HeaderFacts(self.state)
 
     def _pieces(self, form: Form) -> Pieces:
         """Return the labels of a form with their styles, and blanks between them."""

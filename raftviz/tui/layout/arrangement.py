@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from textual.geometry import Region
 
 from raft.core.value import value
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import ScreenPart, Staging
 from raftviz.viewer.panel_names import (
     AUTO,
     CLUSTER,
@@ -47,14 +47,7 @@ class Situation:
     """Whether a lesson, a walkthrough or the teacher's notes need a place."""
     is_class: bool = False
     """Whether lessons are presented as slides to a class."""
-    is_walkthrough: bool = False
-    """Whether the lesson is a walkthrough. Its text replaces the caption."""
-    is_challenge: bool = False
-    """Whether the reader chooses the faults, and so wants the links and the client in view."""
-    is_tour: bool = False
-    """Whether the lesson is a tour. Its one sentence always stands below the picture."""
-    is_text_only: bool = False
-    """Whether the lesson's step has no picture."""
+    staging: Staging = Staging.USUAL
     hidden: frozenset[ScreenPart] = frozenset()
     """The parts of the screen that the lesson has not yet introduced."""
     main_picture: str = CLUSTER

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from textual.geometry import Region
 
+from raftviz.model.screen_parts import Staging
 from raftviz.tui.layout.arrangement import (
     BORDERS,
     BOX,
@@ -117,7 +118,7 @@ class Cutter:
             if self.situation.is_inviting and not self.situation.has_lesson:
                 body = self.bottom(INVITATION, body, 1)
         body = self.bottom("status", body, 1)
-        if self.situation.is_walkthrough and screen.height >= SCENES_HEIGHT:
+        if self.situation.staging is Staging.SCENES and screen.height >= SCENES_HEIGHT:
             body = self.top("scenes", body, 2 if screen.height >= SPACED_SCENES_HEIGHT else 1)
         return body
 
@@ -166,7 +167,7 @@ class Cutter:
             tab = self.offer_tabs(self.situation.other, FEED, SERVER)
             rows = spare
             # Unlike the logs, the cluster can use more rows. A tour's logs need theirs for remarks.
-            if main != LOGS and not self.situation.is_tour:
+            if main != LOGS and self.situation.staging is not Staging.TEXT_BELOW:
                 rows = min(spare, max(int(area.height * TEXT_SHARE), WHY_ROWS))
             rest = self.bottom(tab, area, rows, RULE)
             self.put(main, rest)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from textual.geometry import Region
 
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import ScreenPart, Staging
 from raftviz.tui.layout.arrangement import FRAME_ROWS, RULE
 from raftviz.tui.layout.cutter import (
     CLUSTER_ROWS,
@@ -57,10 +57,11 @@ class LessonLayout:
     def __init__(self, cutter: Cutter) -> None:
         self._cutter = cutter
         self._situation = cutter.situation
+        self._staging = cutter.situation.staging
 
     def fill(self, body: Region) -> None:
         """Fill the area between the bars."""
-        if self._situation.is_text_only:
+        if self._staging is Staging.TEXT_ONLY:
             self._text_alone(body)
             return
         if self._situation.picture_only:
@@ -79,9 +80,8 @@ class LessonLayout:
     # --- The text ----------------------------------------------------------------------------
 
     def _fits_text_column(self, body: Region) -> bool:
-        situation = self._situation
-        if situation.is_tour or situation.has_prints:  # printed lines need the full width
-            return False
+        if self._staging is Staging.TEXT_BELOW or self._situation.has_prints:
+            return False  # printed lines need the full width
         if body.height < COLUMN_BODY_ROWS:
             return False
         if self._cutter.layout == "projector" and self._needs_both_pictures:
@@ -119,8 +119,8 @@ class LessonLayout:
         """Place the text at the bottom, and the strips above it. Return the rest."""
         situation = self._situation
         wanted = max(self._cutter.wanted(LESSON, body.width), MIN_TEXT_ROWS)
-        lends_row = not (situation.is_tour or situation.is_walkthrough)
-        if situation.is_walkthrough and situation.main == LOGS:
+        lends_row = self._staging not in (Staging.TEXT_BELOW, Staging.SCENES)
+        if self._staging is Staging.SCENES and situation.main == LOGS:
             wanted += 1  # it has no pages, so it lends a blank row
             lends_row = True
         rows = min(wanted, body.height - self._rows_above_text(body))
@@ -133,7 +133,7 @@ class LessonLayout:
 
     def _rows_above_text(self, body: Region) -> int:
         """Return the rows that the text must leave to the picture and its caption."""
-        least = WALKTHROUGH_PICTURE_ROWS if self._situation.is_walkthrough else MIN_ROWS
+        least = WALKTHROUGH_PICTURE_ROWS if self._staging is Staging.SCENES else MIN_ROWS
         rows = max(body.height // 2, least)
         if body.height < TEXT_AND_CLUSTER_ROWS:
             return rows
@@ -156,7 +156,7 @@ class LessonLayout:
     def _has_caption(self) -> bool:
         """Whether there is a caption. In a terminal, a walkthrough's text replaces it."""
         situation = self._situation
-        is_replaced = situation.is_walkthrough and not situation.picture_only
+        is_replaced = self._staging is Staging.SCENES and not situation.picture_only
         return not is_replaced and ScreenPart.CAPTIONS not in situation.hidden
 
     def _strips_of_fixed_height(self, area: Region) -> Region:
@@ -199,7 +199,7 @@ class LessonLayout:
             self._one_picture(area)
 
     def _fits_cluster_under_challenge(self, area: Region) -> bool:
-        if not self._situation.is_challenge or self._situation.main != LOGS:
+        if self._staging is not Staging.WITH_CLUSTER or self._situation.main != LOGS:
             return False
         return area.height - self._cutter.wanted(LOGS, area.width) > STACKED_CLUSTER_ROWS
 
@@ -238,14 +238,15 @@ class LessonLayout:
             dense_logs = max(situation.servers + DENSE_LOGS_EXTRA_ROWS, MIN_STACKED_ROWS)
             if situation.is_changing_voters:
                 dense_logs += MAJORITIES_ROWS
-            cutter.stacked(area, least=0 if situation.is_tour else dense_logs)
+            may_be_dense = self._staging is not Staging.TEXT_BELOW
+            cutter.stacked(area, least=dense_logs if may_be_dense else 0)
             logs = cutter.result.regions.get(LOGS)
-            if logs is not None and logs.height <= dense_logs and not situation.is_tour:
+            if logs is not None and logs.height <= dense_logs and may_be_dense:
                 cutter.result.frames.pop(LOGS, None)  # a partition's line needs the rule's row
             return
         tab = cutter.offer_tabs(*situation.tabs_beside_cluster)
         rows = max(cutter.wanted(LOGS, area.width, RULE), WHY_ROWS)
-        if area.height - rows >= STACKED_CLUSTER_ROWS and not situation.is_tour:
+        if area.height - rows >= STACKED_CLUSTER_ROWS and self._staging is not Staging.TEXT_BELOW:
             cutter.put(CLUSTER, cutter.bottom(tab, area, rows, RULE))
         elif tab == LOGS:
             self._logs_beside_cluster(cutter.cluster_on_left(area, LOGS))

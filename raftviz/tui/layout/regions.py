@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from textual.geometry import Region
 
-from raftviz.model.screen_parts import ScreenPart
+from raftviz.model.screen_parts import ScreenPart, Staging
 from raftviz.tui.layout.arrangement import BORDERS, BOX, RULE, Arrangement, RowsWanted, Situation
 from raftviz.tui.layout.cutter import (
     CLUSTER_ROWS,
@@ -112,7 +112,8 @@ def resolve(width: int, height: int, situation: Situation) -> str:
     if chosen in LAYOUTS and chosen != AUTO and (chosen != "lesson" or situation.has_lesson):
         return chosen
     if situation.has_lesson:
-        return "projector" if situation.is_class or situation.is_walkthrough else "lesson"
+        is_projected = situation.is_class or situation.staging is Staging.SCENES
+        return "projector" if is_projected else "lesson"
     return "everything" if width >= WIDE_SCREEN and height >= TALL_SCREEN else "cluster"
 
 
@@ -171,7 +172,7 @@ class _ExplorerLayout:
         Its height does not follow its text, which changes too often.
         """
         situation = self._situation
-        if situation.is_walkthrough and situation.enlarged == LESSON:
+        if situation.staging is Staging.SCENES and situation.enlarged == LESSON:
             return area  # the walkthrough's text replaces the caption
         if ScreenPart.CAPTIONS in situation.hidden:
             return area

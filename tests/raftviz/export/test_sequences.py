@@ -84,7 +84,7 @@ def test_the_mark_changes_nothing_in_the_explorer():
     (marked,) = parse("mine.md", LESSON, "mine.md").steps
     (plain,) = parse("mine.md", LESSON.replace('"sequence"', ""), "mine.md").steps
     assert replace(marked, figure_marks=frozenset()) == plain
-    assert step_presentation(marked, 0) == step_presentation(plain, 0)
+    assert step_presentation(marked, 0, plays=False) == step_presentation(plain, 0, plays=False)
 
 
 @pytest.mark.thorough

@@ -83,7 +83,6 @@ async def test_skipping_a_question_takes_a_second_press(is_quiz, key):
         state = student.app.state
         await student.press(key)
         assert state.lesson.hides_captions
-        is_quiz = student.app.state.lesson.is_quiz
         warning = "Not answered yet" if is_quiz else "Skipping leaves it open"
         for expected in (warning, "n skip anyway", QUESTION.text):
             assert expected in student.box

@@ -97,7 +97,7 @@ def test_no_stage_of_a_built_in_lesson_shows_a_secret(mode):
             sheet = sheet_of(situation, can_go_back=True)
             presentation = presentation_of(situation)
             hides_something = not presentation.hidden.isdisjoint(SHOWN_BY_ANY_EXPLORER)
-            assert presentation.has_secret_events == hides_something, place
+            assert (ScreenPart.EVENTS in presentation.hidden) == hides_something, place
             if Secret.ANSWER in secrets:
                 assert not revealed_in(sheet, poll_of(step.question, situation.view.poll)), place
                 assert not media_with(step.question.why, sheet), place

@@ -93,7 +93,7 @@ async def test_a_phone_hides_and_holds_what_the_lesson_does(monkeypatch) -> None
         async with guest(server.endpoint) as student:
             await until(pilot, student, lambda: "LEADER" in "".join(student.part("cluster")))
             assert "logs" not in student.parts
-            present(state, is_setting_up=True, repeats_scene=True)
+            present(state, is_setting_up=True, holds_picture=True)
             lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
             await show(pilot)
             present(state, hidden=frozenset())

@@ -4,6 +4,7 @@ import pytest
 
 from raft.core.events import CommitAdvanced
 from raftviz.model.events import ServerExited, ServerSpawned
+from raftviz.model.screen_parts import PictureOption
 from raftviz.viewer.moment import Moment
 from tests.raftviz.tui.bars.drawing import state_of
 from tests.raftviz.tui.scenes import COMMITTED, replication
@@ -32,8 +33,8 @@ def test_a_restated_view_keeps_what_a_crashed_server_knew():
     assert state.view.servers[1].commit_index == 0
 
 
-@pytest.mark.parametrize(("is_touring", "filled"), [(False, 0), (True, COMMITTED)])
-def test_a_restarted_server_keeps_its_marks_only_in_a_tour(is_touring, filled):
+@pytest.mark.parametrize(("options", "filled"), [((), 0), ([PictureOption.PLAIN_LOGS], COMMITTED)])
+def test_a_restarted_server_keeps_its_marks_only_in_plain_logs(options, filled):
     state = state_of(replication(), *CRASH_THEN_COMMIT, ServerSpawned(1, 91, "s1"))
-    present(state, is_touring=is_touring)
+    present(state, options=frozenset(options))
     assert filled_entries(state) == filled

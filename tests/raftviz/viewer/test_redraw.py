@@ -57,7 +57,7 @@ async def test_each_frame_shows_what_the_presenter_returns():
 
 def test_a_closed_lesson_leaves_nothing_behind():
     state = ScreenState()
-    present(state, hidden=frozenset(ScreenPart), is_touring=True, is_setting_up=True)
+    present(state, hidden=frozenset(ScreenPart), holds_picture=True, is_setting_up=True)
     assert state.shown.conceals
     state.follow(None)
     assert state.lesson == FREE_PLAY
@@ -67,6 +67,6 @@ def test_a_closed_lesson_leaves_nothing_behind():
 def test_the_presentation_cannot_be_written():
     state = ScreenState()
     with pytest.raises(FrozenInstanceError):
-        state.lesson.is_touring = True
+        state.lesson.holds_picture = True
     with pytest.raises(AttributeError):
         state.lesson = FREE_PLAY

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from raftviz.explain.news.own_machine import divergence
+from raftviz.model.screen_parts import PictureOption
 from raftviz.picture.cells.logs.columns import Logs
 from raftviz.picture.cells.logs.form import (
     BIG_FLAT_BOX,
@@ -60,7 +61,7 @@ _PADDINGS = {
 
 def suits_boxes(state: ScreenState, width: int) -> bool:
     """Return whether a main picture of this width has boxes, given enough lines and no load."""
-    if state.palette.ascii or state.lesson.is_touring:
+    if state.palette.ascii or PictureOption.PLAIN_LOGS in state.lesson.options:
         return False
     return width >= _LEAST_WIDTH and 0 < expected_servers(state) <= MAX_UNGROUPED
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from raft.core.messages import ServerId
 from raft.wire.frames import FollowerProgress
-from raftviz.model.screen_parts import PROGRESS_MARKS, LogMark, ScreenPart
+from raftviz.model.screen_parts import PROGRESS_MARKS, LogMark, PictureOption, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import replaced_indexes, state_wordings
@@ -59,7 +59,7 @@ from raftviz.viewer.screen import ScreenState
 _SIDE_LABEL_MARGIN = 6
 """The width that the label of a side leaves free, for its arrow and for some of the boundary."""
 _MEANINGS = "known committed", "not yet"
-_MEANINGS_IN_TOUR = "committed", "unconfirmed"
+_PLAIN_MEANINGS = "committed", "unconfirmed"
 """What the legend says of a filled entry, and of any other."""
 _LEAST_WIDTH = 80
 """The width that the footer takes, if it can, below a narrower block of boxes."""
@@ -98,8 +98,9 @@ def draw_footer(canvas: Canvas, state: ScreenState, table: LogTable, marks: ForF
     if not are_states_first:
         footer.add(duplicate_forms(state, table))
         has_contents = footer.add_block(contents)
+    is_plain = PictureOption.PLAIN_LOGS in state.lesson.options
     explains = hidden.isdisjoint((ScreenPart.COMMIT, ScreenPart.TERMS))
-    if explains and table.is_main and not table.shows_progress and not state.lesson.is_touring:
+    if explains and table.is_main and not table.shows_progress and not is_plain:
         footer.add(_progress_forms(state))
     if state.shows_mark(LogMark.STATE) and shows_machines(state) and table.shows_commands:
         _draw_states(footer, state)
@@ -471,13 +472,14 @@ def _draw_legend(footer: _Footer, state: ScreenState, table: LogTable) -> None:
     """Explain the cells, on one line or on two. While all logs are empty, only keep a line.
 
     The sample cells are grey and empty. With a term, they would read as claims about that term.
-    A tour also fills a restarted server's entries, although its commitIndex is 0.
+    Plain logs also fill a restarted server's entries, although its commitIndex is 0.
     """
     if not table.logs.newest:
         footer.reserve_last_line()
         return
     palette = state.palette
-    filled, unfilled = _MEANINGS_IN_TOUR if state.lesson.is_touring else _MEANINGS
+    is_plain = PictureOption.PLAIN_LOGS in state.lesson.options
+    filled, unfilled = _PLAIN_MEANINGS if is_plain else _MEANINGS
     committed = [(f"███ = {filled}", palette.dim)]
     sample = "outline" if table.form.is_boxed else "[ ]"
     uncommitted = [(sample, palette.strong), (f" = {unfilled}", palette.dim)]

@@ -11,6 +11,7 @@ from functools import cache
 from typing import NamedTuple
 
 from raft.core.events import Role
+from raftviz.model.screen_parts import PictureOption
 from raftviz.picture.cells.logs.columns import Column, ColumnWidths, Logs
 from raftviz.picture.cells.logs.form import USUAL_COMMAND, EntryForm, column_widths
 from raftviz.picture.cells.logs.majority_lines import lines_for_majorities
@@ -36,8 +37,9 @@ class EntryPlan(NamedTuple):
 
 
 def is_in_step(state: ScreenState) -> bool:
-    """Return whether the entries keep their size. A tour's do not, and a load outgrows any plan."""
-    return state.lesson.step is not None and not state.lesson.is_touring and not state.view.load
+    """Return whether the entries keep their size. Plain ones do not, and a load outgrows a plan."""
+    is_plain = PictureOption.PLAIN_LOGS in state.lesson.options
+    return state.lesson.step is not None and not is_plain and not state.view.load
 
 
 def forecast(state: ScreenState) -> Forecast:
@@ -97,13 +99,10 @@ def spare_lines(state: ScreenState, plan: EntryPlan, height: int) -> int:
 
 
 def is_outgrown(state: ScreenState, plan: EntryPlan, width: int, height: int) -> bool:
-    """Return whether a plan lacks room for a server, a tally, or an entry that must stay in view.
-
-    A figure is about all its entries, and a walkthrough's scene may replace the logs altogether.
-    """
+    """Return whether a plan lacks room for a server, a tally, or an entry that must be seen."""
     if spare_lines(state, plan, height) < lines_for_majorities(state, width):
         return True
-    if not (state.lesson.is_figure or state.lesson.in_walkthrough):
+    if not (state.lesson.is_figure or PictureOption.ALL_ENTRIES in state.lesson.options):
         return False
     return any(server.log.last_index > plan.last_index for server in state.view.servers.values())
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from raft.core.events import LogCompacted, SnapshotInstalled, SnapshotSent
+from raftviz.model.screen_parts import Staging
 from raftviz.model.server_view import ServerView
 from raftviz.model.snapshots import snapshot_of
 from raftviz.model.text.snapshots import snapshot_names, state_wordings
@@ -46,7 +47,7 @@ def _in_subject(state: ScreenState, servers: Iterable[ServerView]) -> list[Serve
 
 def _in_caption(state: ScreenState, servers: Iterable[ServerView]) -> list[ServerView]:
     news = state.caption.news
-    has_own_text = state.lesson.in_walkthrough and bool(state.lesson.subject)
+    has_own_text = state.lesson.staging is Staging.SCENES and bool(state.lesson.subject)
     if news is None or state.omits_caption or has_own_text:
         return []
     what = news.event.what

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from raft.core.messages import Entry
 from raftviz.explain.news.own_machine import divergence
-from raftviz.model.screen_parts import PROGRESS_MARKS, LogMark, ScreenPart
+from raftviz.model.screen_parts import PROGRESS_MARKS, LogMark, PictureOption, ScreenPart
 from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.logs.block import block_rows, plan_block, suits_boxes
 from raftviz.picture.cells.logs.columns import Column, ColumnWidths, Logs
@@ -68,8 +68,8 @@ _SECOND_PICTURE = Spacing(SPACED, footer_lines=1), Spacing(DENSE)
 """The spacings of any other panel whose entries take one line."""
 _SHORT_LOG = 3
 """The most entries that leave spare columns in the narrowest panel beside the cluster."""
-_TOUR_LINES = 4
-"""The lines that a tour needs for the indexes, a boundary, and a remark on each side."""
+_PLAIN_LINES = 4
+"""The lines that plain logs need for the indexes, a boundary, and a remark on each side."""
 _MAX_ROWS_WITHOUT_GAPS = 6
 """The most rows of stacked entries that can be told apart without blank lines between them."""
 _SHARED_ROWS = 5
@@ -186,8 +186,9 @@ def name_of(group: Group, example: Example = NO_EXAMPLE) -> str:
 
 
 def shows_numbers(state: ScreenState) -> bool:
-    """Return whether the reader knows commitIndex. A tour never introduces it."""
-    return ScreenPart.COMMIT not in state.lesson.hidden and not state.lesson.is_touring
+    """Return whether the reader knows commitIndex."""
+    is_plain = PictureOption.PLAIN_LOGS in state.lesson.options
+    return ScreenPart.COMMIT not in state.lesson.hidden and not is_plain
 
 
 def has_commit_below_name(state: ScreenState, table: LogTable, server: ServerView) -> bool:
@@ -303,7 +304,7 @@ def _stacks_entries(state: ScreenState, panel: _Panel) -> bool:
         return False
     servers = expected_servers(state)
     row_count = servers if servers <= MAX_UNGROUPED else _SHARED_ROWS
-    other_lines = _TOUR_LINES if state.lesson.is_touring else 1
+    other_lines = _PLAIN_LINES if PictureOption.PLAIN_LOGS in state.lesson.options else 1
     if cites_machines(state) and panel.width >= _WIDE:  # entries of one line keep their commands
         other_lines += 1
     if for_majorities := lines_for_majorities(state, panel.width):
@@ -311,7 +312,7 @@ def _stacks_entries(state: ScreenState, panel: _Panel) -> bool:
     if panel.height < SPACED * row_count + other_lines:
         return False
     if panel.is_main:
-        return panel.width < _WIDE and state.lesson.is_quiz
+        return panel.width < _WIDE and PictureOption.STACKED_ENTRIES in state.lesson.options
     return panel.width < _LARGE and (row_count <= _MAX_ROWS_WITHOUT_GAPS or panel.is_airy)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from raft.core.messages import Entry, EntryKind
+from raftviz.model.screen_parts import Staging
 from raftviz.picture.cells.logs.table import LogTable
 from raftviz.picture.content.labels import labels_of, text_fits
 from raftviz.style.widths import clip
@@ -35,6 +36,6 @@ class Words:
     def _is_quiet(self, index: int, entry: Entry) -> bool:
         """Return whether an entry is a no-op in free play, and the caption is not about it."""
         lesson = self._state.lesson
-        if entry.kind is not EntryKind.NOOP or lesson.is_guided or lesson.in_walkthrough:
+        if entry.kind is not EntryKind.NOOP or lesson.is_guided or lesson.staging is Staging.SCENES:
             return False
         return index not in self._state.caption.subject.indexes

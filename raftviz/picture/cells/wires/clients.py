@@ -31,9 +31,9 @@ def _watched_links(frame: Frame, asked: Iterable[ServerId]) -> Iterator[Pair]:
     servers.
     """
     view = frame.view
-    if frame.subject.messages and frame.seating.has_wires:
+    if frame.lesson.subject.messages and frame.seating.has_wires:
         links = permutations(frame.seating.cards, 2)
-        yield from (link for link in links if frame.subject.has_link(*link))
+        yield from (link for link in links if frame.lesson.subject.has_link(*link))
     yield from ((flight.src, flight.dst) for flight in view.flights.values() if flight.held)
     if view.leader is not None:
         yield from ((view.leader, server) for server in asked)

@@ -88,11 +88,11 @@ def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Piece]]:
     general = _general_faults(traffic, palette, prefix="all links: ")
     total = _total(messages, palette)
     # Beside the labels on the wires, the kind of the remaining messages would seem to matter.
-    omits_names = ScreenPart.RPCS in frame.hidden or bool(messages.sign)
+    omits_names = ScreenPart.RPCS in frame.lesson.hidden or bool(messages.sign)
     by_name = total if omits_names else _by_name(messages, palette)
     if len(traffic.counted_faults) <= MAX_NAMED_FAULTS:
         named_faults = [
-            (frame.example.relabel(_fault_text(fault)), palette.bad)
+            (frame.lesson.example.relabel(_fault_text(fault)), palette.bad)
             for fault in traffic.counted_faults
         ]
         yield general + named_faults + notes + _title(messages, palette) + by_name

@@ -98,7 +98,7 @@ def draw_chips(canvas: Canvas, frame: Frame) -> None:
 
 def _draw_message_chips(canvas: Canvas, frame: Frame, chips: list[Chip]) -> None:
     """Draw the messages' labels. If any message is highlighted (the subject), mute the others."""
-    are_subjects = [frame.subject.has_message(chip.flight.message) for chip in chips]
+    are_subjects = [frame.lesson.subject.has_message(chip.flight.message) for chip in chips]
     has_subject = any(are_subjects)
     for chip, is_subject in zip(chips, are_subjects, strict=True):
         if chip.place is None:
@@ -182,7 +182,7 @@ def _drawn_links(traffic: Traffic) -> list[_DrawnLink]:
 
 def _stroke(frame: Frame, chip: Chip) -> str:
     """Return the characters of a message's wire: heavy ones if the message is highlighted."""
-    return HEAVY if frame.subject.has_message(chip.flight.message) else THIN
+    return HEAVY if frame.lesson.subject.has_message(chip.flight.message) else THIN
 
 
 def _fault_style(fault: LinkFault, palette: Palette) -> Style:

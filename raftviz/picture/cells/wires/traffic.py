@@ -199,7 +199,7 @@ class _Planner:
             route = self._route_of(fault)
             place = None
             if route is not None:
-                named = _named_labels(fault, self._frame.example)
+                named = _named_labels(fault, self._frame.lesson.example)
                 if len(one_way_cuts) > 1 and _is_one_way_cut(fault):
                     named = named[-1:]  # the form for which all of them have room
                 unnamed = fault_labels(fault)
@@ -373,7 +373,7 @@ class _Planner:
 
     def _stands_out(self, flight: Flight) -> bool:
         """Return whether a message is held or highlighted, and so keeps its label in a crowd."""
-        return flight.held or self._frame.subject.has_message(flight.message)
+        return flight.held or self._frame.lesson.subject.has_message(flight.message)
 
     def _with_common_details(self, bundle: _Bundle, drawn: list[_Bundle]) -> _Bundle:
         """Return a request's bundle with only the details that fit all wires of its broadcast."""
@@ -424,7 +424,7 @@ class _Planner:
         Otherwise flatter wires go first, because their labels have fewer rows to dodge to.
         """
         flight, look = bundle.sightings[0]
-        is_subject = self._frame.subject.has_message(flight.message)
+        is_subject = self._frame.lesson.subject.has_message(flight.message)
         return not is_subject, look.is_routine, len(bundle.route.vertical_cells)
 
     def _add_moving_chip(self, bundle: _Bundle) -> None:
@@ -474,7 +474,7 @@ class _Planner:
         is_ack = look.brief == look.of_write and not look.is_request
         if is_vote or is_ack or (self._has_rival_candidates and _asks_for_vote(flight)):
             labels = (*(f"S{flight.src}:{label}" for label in labels), labels[-1])
-        example = self._frame.example
+        example = self._frame.lesson.example
         return tuple(map(example.relabel, labels)) if example.labels else labels
 
     # --- Messages that have just arrived -----------------------------------------------------
@@ -503,7 +503,7 @@ class _Planner:
         delivered = [
             Sighting(ended.flight, frame.worded(ended.flight, ended.look))
             for ended in frame.traffic.ended
-            if ended.dropped is None and not frame.is_touring  # a tour has shown them arrive
+            if ended.dropped is None and not frame.has_clear_wires
             if not frame.mutes(ended.look)
         ]
         chosen: dict[Pair, Sighting] = {}

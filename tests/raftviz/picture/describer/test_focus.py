@@ -12,6 +12,7 @@ from raftviz.picture.describer.focus import Focus, usual_marks
 from raftviz.picture.figure.diagram import ArrowHeads, ClientArrow
 from raftviz.script.subject import resolve_subject
 from raftviz.slides.description import description_of
+from raftviz.viewer.lesson import IN_SCENES
 from raftviz.viewer.screen import ScreenState
 from tests.raftviz.lab.test_holds import run_of
 from tests.raftviz.viewer.presenting import present
@@ -263,7 +264,7 @@ def test_a_long_label_of_several_links_stands_only_once():
 )
 def test_a_footnote_says_how_a_server_departs_from_raft_unless_a_lesson_may_ask(breaks, footnote):
     commands = *ELECT, *(f"break {rule}" for rule in breaks)
-    diagram = figure(*commands, marks="", in_walkthrough=True)
+    diagram = figure(*commands, marks="", options=IN_SCENES.options)
     assert [note.text for note in diagram.footnotes] == [footnote]
     assert diagram.servers[3].notes == ()
     assert figure(*commands, marks="").footnotes == ()

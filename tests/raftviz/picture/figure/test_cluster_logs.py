@@ -43,9 +43,8 @@ def described(view, subject="", example=""):
         state,
         subject=parse_subject(subject) if subject else NO_SUBJECT,
         example=parse_example(example) if example else NO_EXAMPLE,
-        in_walkthrough=True,
     )
-    return diagram_of(Focus(state, usual_marks(state)))
+    return diagram_of(Focus(state, usual_marks(state), is_sequel=True))
 
 
 def svg_of(view, subject="", example=""):

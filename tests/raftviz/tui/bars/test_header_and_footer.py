@@ -47,6 +47,7 @@ def test_warnings_and_the_rate_outlast_everything_else(width):
 def test_a_lesson_shows_its_title_and_hides_which_rule_is_broken():
     state = state_of(replication(), RuleBroken(2, "vote-twice"))
     assert "vote-twice in S2" in words(drawn(Header, state, 160))
+    presenting.present(state)
     text = words(drawn(Header, state, 160, guide_title="Figure 8: a commit"))
     assert "Figure 8" in text
     assert "vote-twice" not in text + state.caption.line.text

@@ -9,6 +9,7 @@ from itertools import combinations
 import pytest
 from textual.geometry import Region
 
+from raftviz.model.screen_parts import Staging
 from raftviz.tui.layout.arrangement import Situation
 from raftviz.tui.layout.cutter import CLUSTER_ROWS
 from raftviz.tui.layout.regions import MIN_HEIGHT, MIN_WIDTH, arrange, resolve
@@ -45,7 +46,7 @@ def random_case(rng):
         enlarged=rng.choice([None] * 24 + PANELS + ["graphs", "timeline"]),
         has_lesson=text is not None,
         is_class=text == "class",
-        is_walkthrough=text == "walkthrough",
+        staging=Staging.SCENES if text == "walkthrough" else Staging.USUAL,
         main_picture=rng.choice(["cluster", "logs"]) if text else "cluster",
         is_past=rng.random() < 0.3,
         is_loaded=rng.random() < 0.3,
@@ -72,7 +73,7 @@ def check(size, situation, rows):
         assert region.height > {"boxed": 2, "ruled": 1, None: 0}[found.frames.get(name)], name
     assert {"header", "status"} <= placed.keys()
     assert ("keys" in placed) != situation.picture_only
-    assert "caption" in placed or (situation.is_walkthrough and "lesson" in placed)
+    assert "caption" in placed or (situation.staging is Staging.SCENES and "lesson" in placed)
     if situation.enlarged is not None:
         assert situation.enlarged in placed
     elif situation.tab is None:
@@ -172,8 +173,8 @@ def test_a_lesson_takes_the_rows_it_needs_and_the_picture_gets_the_rest(is_class
         ((140, 30), {"is_class": True}, 46),
         ((120, 30), {"is_class": True, "hidden": frozenset({"logs"})}, 40),
         ((120, 30), {"is_class": True, "main_picture": "logs"}, 40),
-        ((120, 30), {"is_walkthrough": True, "main_picture": "logs"}, 40),
-        ((200, 50), {"is_tour": True}, 200),
+        ((120, 30), {"staging": Staging.SCENES, "main_picture": "logs"}, 40),
+        ((200, 50), {"staging": Staging.TEXT_BELOW}, 200),
     ],
 )
 def test_the_text_is_a_column_on_the_left_if_the_picture_keeps_its_room(size, situation, width):
@@ -190,9 +191,9 @@ def test_a_hidden_panel_gets_neither_room_nor_a_tab(size):
 
 
 @pytest.mark.parametrize("size", USUAL)
-@pytest.mark.parametrize("is_walkthrough", [False, True])
-def test_a_step_about_logs_shows_only_logs_and_a_rewind_leaves_their_room(size, is_walkthrough):
-    step = {"has_lesson": True, "main_picture": "logs", "is_walkthrough": is_walkthrough}
+@pytest.mark.parametrize("staging", [Staging.USUAL, Staging.SCENES])
+def test_a_step_about_logs_shows_only_logs_and_a_rewind_leaves_their_room(size, staging):
+    step = {"has_lesson": True, "main_picture": "logs", "staging": staging}
     placed = regions(size, **step)
     assert not placed.keys() & {"cluster", "feed", "server"}
     assert regions(size, is_past=True, **step)["logs"] == placed["logs"]
@@ -203,7 +204,7 @@ def test_auto_follows_size_and_activity():
     assert [resolve(*size, Situation()) for size in USUAL] == ["cluster"] * 3 + ["everything"]
     assert resolve(160, 48, lesson) == "lesson"
     assert resolve(160, 48, replace(lesson, is_class=True)) == "projector"
-    assert resolve(160, 48, replace(lesson, is_walkthrough=True)) == "projector"
+    assert resolve(160, 48, replace(lesson, staging=Staging.SCENES)) == "projector"
     assert resolve(80, 24, Situation(layout="lesson")) == "cluster"
 
 
@@ -252,6 +253,6 @@ def test_neither_a_long_caption_nor_the_past_moves_the_cards(size):
 
 
 def test_a_challenge_about_logs_has_the_cluster_too_if_it_fits():
-    challenge = {"has_lesson": True, "main_picture": "logs", "is_challenge": True}
+    challenge = {"has_lesson": True, "main_picture": "logs", "staging": Staging.WITH_CLUSTER}
     assert {"logs", "cluster"} <= regions((200, 50), **challenge).keys()
     assert "cluster" not in regions((120, 30), **challenge)

@@ -3,6 +3,7 @@
 import pytest
 
 from raft.core.events import EntriesAppended, EntriesTruncated, TimerKind
+from raftviz.model.screen_parts import Staging
 from raftviz.picture.cells.logs.plan import StepMemory
 from raftviz.picture.content.configurations import EntryLabels
 from raftviz.script.subject import parse_subject
@@ -105,7 +106,7 @@ def test_an_overwritten_configuration_keeps_its_label(successor):
 
 @pytest.mark.parametrize(
     ("presentation", "word"),
-    [({}, ""), ({"is_guided": True}, "no-op"), ({"in_walkthrough": True}, "no-op")],
+    [({}, ""), ({"is_guided": True}, "no-op"), ({"staging": Staging.SCENES}, "no-op")],
 )
 def test_a_no_op_has_no_word_in_free_play(presentation, word):
     state = state_of([[noop(1), put(1, "x", "1")]] * 3)

@@ -37,6 +37,7 @@ from raftviz.picture.cells.wires.paint import (
 from raftviz.picture.cells.wires.routes import Wiring, wiring
 from raftviz.picture.cells.wires.traffic import traffic_of
 from raftviz.script.subject import NO_SUBJECT, Subject, parse_subject
+from raftviz.viewer.lesson import LessonPresentation
 from raftviz.viewer.messages import LOST
 from raftviz.viewer.screen import ScreenState
 from tests.raftviz.picture.clusters import members
@@ -51,7 +52,7 @@ FIVE = ((1, 2, 3, 4, 5),)
 DELAY = 0.01
 
 
-def frame_of(*events, servers=5, size=(77, 25), rate=0.05, share=0.5, **fields):
+def frame_of(*events, servers=5, size=(77, 25), rate=0.05, share=0.5, subject=NO_SUBJECT, **fields):
     """Return the frame ``share`` of a delay after the events."""
     state = ScreenState()
     started = LabStarted("", tuple(range(1, servers + 1)), 0.0, 0.0, 0.0, 0)
@@ -62,6 +63,7 @@ def frame_of(*events, servers=5, size=(77, 25), rate=0.05, share=0.5, **fields):
         palette=state.palette,
         virtual=share * DELAY,
         animated=True,
+        lesson=LessonPresentation(subject=subject, is_guided=True),
         rate=rate,
         seating=seating(groups_of(state.view), *size),
     )
@@ -204,7 +206,10 @@ def test_rival_broadcasts_are_labelled_once_each_and_where_they_are_the_subject(
         text = text_of(replace(frame, virtual=DELAY * step / 11))
         assert text.count("S2:RequestVote") == text.count("S4:RequestVote") == 1
     subject = Subject(messages=frozenset({(None, 3)}))
-    assert text_of(replace(frame, subject=subject)).count("RequestVote") == 4
+    assert (
+        text_of(replace(frame, lesson=replace(frame.lesson, subject=subject))).count("RequestVote")
+        == 4
+    )
 
 
 def test_an_overfull_picture_keeps_one_chip_for_each_sender_and_counts_the_rest():
