@@ -13,7 +13,7 @@ from raftviz.picture.figure.metrics import LINE_HEIGHT, MAX_WIDTH
 from raftviz.picture.figure.pen import NORMAL, THIN, DrawnSign, FigurePoint, Pen, arrowhead
 from raftviz.picture.figure.sequence import Lane, OperationBar, SequenceDiagram, SequenceExchange
 
-MIN_ROW, MAX_ROW = 29, 38
+MIN_ROW, MAX_ROW = 29, 34
 MAX_LANE = 580
 """The distance between two lanes that holds the longest label."""
 LIFELINE, BAR, DOT = 10, 14, 12
