@@ -16,14 +16,16 @@ from raftviz.model.conditions.condition import Condition
 
 def impossible_comparisons(step: Step) -> Iterator[str]:
     """Yield each such comparison's condition, with the reason."""
-    for text in dict.fromkeys(filter(None, _conditions(step))):
+    for text in conditions_of(step):
         for comparison in Condition(text).impossible:
             yield f"`{' '.join(text.split())}`: {comparison.reason}"
 
 
-def _conditions(step: Step) -> Iterator[str | None]:
-    yield from (step.goal, step.holds, step.premise)
-    yield from (advice.condition for advice in (*step.hints, *step.lost))
+def conditions_of(step: Step) -> list[str]:
+    """Return each of a step's conditions once, including those in its commands."""
+    texts = [step.goal, step.holds, step.premise]
+    texts += (advice.condition for advice in (*step.hints, *step.lost))
     for command in map(language.try_parse, (*step.scene, *step.solution)):
         if isinstance(command, Expect | RunUntil | StepUntil):
-            yield command.condition
+            texts.append(command.condition)
+    return list(dict.fromkeys(filter(None, texts)))

@@ -20,6 +20,8 @@ FORMAT_WITH_TEXT_STEPS = 9
 """The first format in which a step can be only text."""
 FORMAT_WITH_SEQUENCES = 10
 """The first format with the mark ``sequence``."""
+FORMAT_WITH_VIOLATIONS = 10
+"""The first format whose conditions have the variable ``violations``."""
 _ADDED_IN_FORMAT: dict[str, dict[int, tuple[str, ...]]] = {
     "copy": {FORMAT_WITH_COPIES: ("original_format",)},
     "lesson": {2: ("summary", "reading"), 4: ("hide",), 9: ("language",)},

@@ -6,12 +6,13 @@ conditions are CEL and never Python, and terminal control characters are rejecte
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from raftviz.lesson.comparisons import conditions_of
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.parsing.commands import MAX_COMMANDS
-from raftviz.lesson.parsing.formats import FORMAT_WITH_PASSAGES, read_format
+from raftviz.lesson.parsing.formats import FORMAT_WITH_PASSAGES, FORMAT_WITH_VIOLATIONS, read_format
 from raftviz.lesson.parsing.front_matter import read_front_matter
 from raftviz.lesson.parsing.passages import with_passages
 from raftviz.lesson.parsing.sections import (
@@ -23,6 +24,9 @@ from raftviz.lesson.parsing.sections import (
 )
 from raftviz.lesson.parsing.steps import read_question, read_steps
 from raftviz.lesson.table import Source
+from raftviz.model.conditions.condition import Condition
+from raftviz.model.conditions.error import ConditionError
+from raftviz.model.conditions.variables import VIOLATIONS
 
 MAX_STEPS = 50
 
@@ -58,4 +62,23 @@ def parse(name: str, text: str, file: str) -> Lesson:
     if not 1 <= len(sections) <= MAX_STEPS:
         right = f"write 1 to {MAX_STEPS}, each under a line `## its title`"
         raise source.error(end, f"{len(sections)} steps", right)
-    return replace(lesson, steps=read_steps(source, sections, shared))
+    steps = read_steps(source, sections, shared)
+    if version < FORMAT_WITH_VIOLATIONS:
+        _refuse_violations(source, steps)
+    return replace(lesson, steps=steps)
+
+
+def _refuse_violations(source: Source, steps: Iterable[Step]) -> None:
+    """Raise LessonError if a step's conditions use the variable ``violations``."""
+    for step in steps:
+        if any(map(_reads_violations, conditions_of(step))):
+            wrong = f"`{VIOLATIONS}` needs lesson format {FORMAT_WITH_VIOLATIONS}"
+            right = f"write format = {FORMAT_WITH_VIOLATIONS} in the front matter"
+            raise source.error(step.line, wrong, right)
+
+
+def _reads_violations(condition: str) -> bool:
+    try:
+        return VIOLATIONS in condition.lower() and VIOLATIONS in Condition(condition).variables
+    except ConditionError:  # the lab refuses its command
+        return False

@@ -19,6 +19,7 @@ from raftviz.model.view import ClusterView
 
 SERVER_NAME = re.compile(r"s[1-9][0-9]{0,3}")
 """The pattern of the variable that names a server in a condition: ``s1`` is server 1."""
+VIOLATIONS = "violations"
 
 NAMES = {
     "leader": "the id of the live leader of the highest term, 0 if there is none",
@@ -36,7 +37,7 @@ NAMES = {
     "messages": "the messages in flight, as a list",
     "operations": "the clients' operations so far, as a list",
     "last": "the latest operation",
-    "violations": 'the properties that this cluster has violated, such as ["Election Safety"]',
+    VIOLATIONS: 'the properties that this cluster has violated, such as ["Election Safety"]',
     "start": "in a lesson's goal: all these variables at the start of the step",
 }
 SERVER_FIELDS = {
@@ -246,7 +247,7 @@ VALUES: dict[str, Callable[[ClusterView], Any]] = {
     "messages": lambda view: [_message(flight) for flight in view.flights.values()],
     "operations": lambda view: [_operation(known) for known in view.operations],
     "last": lambda view: _operation(view.operations[-1] if view.operations else None),
-    "violations": lambda view: view.violations,
+    VIOLATIONS: lambda view: view.violations,
 }
 
 
