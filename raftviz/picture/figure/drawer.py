@@ -130,8 +130,9 @@ def _without_logs(diagram: Diagram) -> Diagram:
 
 
 def _rings(pen: Pen, diagrams: Sequence[Diagram], order: ServerOrder) -> Iterator[RingLayout]:
-    """Yield the rings in which nothing overlaps, from the smallest up."""
-    for height, width in product(_RING_HEIGHTS, _RING_WIDTHS):
+    """Yield the rings in which nothing overlaps, the lowest first unless arrows may cross."""
+    may_cross = any(len({arrow.hub for arrow in diagram.arrows}) > 1 for diagram in diagrams)
+    for height, width in product(sorted(_RING_HEIGHTS, reverse=may_cross), _RING_WIDTHS):
         with suppress(NoRoomError):
             yield RingLayout(pen, diagrams, order, FigurePoint(width, height))
 
