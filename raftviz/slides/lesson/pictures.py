@@ -180,13 +180,13 @@ def _marks_of(step: Step, state: ScreenState) -> Marks:
 
 
 def _strip(focus: Focus) -> tuple[Text, ...]:
-    """Return the time, any violation of safety and, if it is marked, the cluster's status."""
+    """Return any violation of safety and, if it is marked, the cluster's status with the time."""
     header = HeaderFacts(focus.state)
     facts = {name: wording_of(fact, MAX_FACT) for name, fact in header.by_name().items()}
     alarm = block(Kind.BAD, facts.pop("safety", "")) if header.violated_properties() else ()
     if _has_unchecked_read(focus.view):  # "safe" would seem to vouch for it
         facts.pop("safety", None)
-    names = ("up", "safety", "time") if focus.has_mark(FigureMark.STATUS) else ("time",)
+    names = ("up", "safety", "time") if focus.has_mark(FigureMark.STATUS) else ()
     return *alarm, *(facts[name] for name in names if name in facts)
 
 

@@ -130,7 +130,7 @@ def test_a_prediction_has_its_verdict_at_the_goal():
     assert text_of(verdict.body[0]) == ("Experiment: S5 times out, and then a client reads `x`.")
     assert "not found" in drawing_of(verdict)
     assert "not found" not in drawing_of(scene)
-    assert text_of(*verdict.strip) == "× Leader Completeness violated 0.180 s"
+    assert text_of(*verdict.strip) == "× Leader Completeness violated"
     assert explanation.title == "Without the rule"
     assert explanation.picture == verdict.picture
 
@@ -164,6 +164,11 @@ def test_a_part_of_a_tour_has_the_pictures_of_the_whole():
     (alone,) = deck_of("tour", 3).pages
     assert "crashed" in drawing_of(alone)
     assert alone == continued
+
+
+def test_only_a_step_that_cites_the_clock_has_it():
+    assert text_of(*deck_of("timing", 1).pages[0].strip).endswith("1.000 s")
+    assert not any(page.strip for page in deck_of("elections", 1).pages)
 
 
 def test_a_page_has_the_bytes_that_its_text_cites():
