@@ -79,7 +79,7 @@ def roles_of(shot):
 def test_a_pdf_has_a_wide_page_for_each_scene():
     export("figure-8 --to pdf --output a.pdf")
     boxes = re.findall(rb"/MediaBox ?\[ ?0 0 (\d+)\S* (\d+)", Path("a.pdf").read_bytes())
-    assert boxes == [(b"960", b"540")] * 9
+    assert boxes == [(b"960", b"540")] * 10  # with the title page
 
 
 @pytest.mark.thorough
