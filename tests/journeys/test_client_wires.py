@@ -54,7 +54,7 @@ class Picture:
     def check_messages_of_the_step(self):
         """Check that a held or highlighted message has its label, and a tip at its receiver."""
         for chip in self.traffic.chips:
-            if chip.flight.held or self._frame.subject.has_message(chip.flight.message):
+            if chip.flight.held or self._frame.lesson.subject.has_message(chip.flight.message):
                 assert chip.place, f"a message has no label\n{self}"
                 tip = chip.route.cells[-1]
                 assert tip not in self.traffic.client_cells, f"a tip is hidden\n{self}"

@@ -130,8 +130,8 @@ async def test_help_and_lessons_can_be_copied() -> None:
         assert await copied(pilot) == "partition 1 2 | 3 4 5"
         await pilot.press("question_mark")
         await pilot.pause()
-        await drag(pilot, "select a server", "click on it")
-        assert await copied(pilot) == "select a server; or click on it"
+        await drag(pilot, "answer a question", "on the answer")
+        assert await copied(pilot) == "answer a question; or click on the answer"
         assert "help" in text_of(pilot)
 
 

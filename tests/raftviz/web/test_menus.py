@@ -84,7 +84,7 @@ def select_a_crashed_server():
     row = keys(phone)
     phone.page.act("press", "kill")
     phone.page.act("open", "actions")
-    phone.until(lambda: "kill" in disabled())
+    phone.until(lambda: phone.shown["menu"] and "kill" in disabled())
     assert disabled() == {"kill", "pause", "time out", "heal", "fork here"}
     assert keys(phone) == row
 
