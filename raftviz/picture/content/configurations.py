@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from raft.core.membership import Configuration
-from raft.core.messages import Entry, EntryKind
+from raft.core.messages import Entry, EntryKind, ServerId
 from raftviz.model.server.log import LogView
 from raftviz.model.snapshots import Members
-from raftviz.model.tally import C_NEW, C_OLD_NEW
+from raftviz.model.tally import C_NEW
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.entries import configuration_in, entry_text, ranges
 
@@ -38,9 +38,9 @@ class EntryLabels:
         if entry.kind is not EntryKind.CONFIGURATION:
             return entry_text(entry)
         if (index, entry) not in self._labels:
-            label = self._in_full(index, entry)
-            gives_way = label.startswith(_LEARNER) and self._gives_way(index)
-            self._labels[index, entry] = "" if gives_way else label
+            old = self._predecessor(index, entry)
+            gives_way = _only_adds_learners(old, entry) and self._gives_way(index)
+            self._labels[index, entry] = "" if gives_way else _label(old, entry)
         return self._labels[index, entry]
 
     def of_deleted(self, log: LogView, deleted: dict[int, Entry]) -> dict[Entry, str]:
@@ -51,11 +51,11 @@ class EntryLabels:
         predecessors = self._before(min(deleted), log), *map(configuration_in, lost[:-1])
         return {entry: _label(old, entry) for old, entry in zip(predecessors, lost, strict=True)}
 
-    def _in_full(self, index: int, entry: Entry) -> str:
-        """Return a configuration's label, by the log that remembers the most before it."""
+    def _predecessor(self, index: int, entry: Entry) -> Members | None:
+        """Return the configuration before an entry, by the log that remembers the most."""
         holders = (log for log in self._logs if log.known_entry(index) == entry)
         log = min(holders, key=lambda log: log.known_from, default=None)
-        return _label(None if log is None else self._before(index, log), entry)
+        return None if log is None else self._before(index, log)
 
     def _before(self, index: int, log: LogView) -> Members | None:
         """Return the configuration that was in effect just before ``index``, if it is known."""
@@ -71,7 +71,7 @@ class EntryLabels:
         if index < max(self._subject, default=0):
             return True
         later = {each for log in self._logs for each in _configurations_after(index, log)}
-        return any(self._in_full(*each) in (C_OLD_NEW, C_NEW) for each in later)
+        return any(_is_phase(self._predecessor(at, entry), entry) for at, entry in later)
 
 
 def _configurations_after(index: int, log: LogView) -> Iterator[tuple[int, Entry]]:
@@ -87,15 +87,33 @@ def _label(old: Members | None, entry: Entry) -> str:
     new = configuration_in(entry)
     if old is None or new is None or new.outgoing:
         return entry_text(entry)
-    changed_voters = set(old.voters) ^ set(new.voters)
-    if old.outgoing or len(changed_voters) > 1:
+    if _is_phase(old, entry):
         return C_NEW
     effects = _effects(old, new)
-    return effects[0] if len(effects) == 1 else entry_text(entry)
+    if len(effects) != 1:
+        return entry_text(entry)
+    ((effect, servers),) = effects.items()
+    return f"{effect} S{ranges(sorted(servers), shortest=2).replace(' ', ',')}"
 
 
-def _effects(old: Members, new: Configuration) -> list[str]:
-    """Return what a configuration changes, such as ``remove S4``."""
+def _is_phase(old: Members | None, entry: Entry) -> bool:
+    """Return whether an entry is a C_old,new or a C_new."""
+    new = configuration_in(entry)
+    if new is None or old is None:
+        return new is not None and new.is_joint
+    changed_voters = set(old.voters) ^ set(new.voters)
+    return new.is_joint or bool(old.outgoing) or len(changed_voters) > 1
+
+
+def _only_adds_learners(old: Members | None, entry: Entry) -> bool:
+    new = configuration_in(entry)
+    if old is None or new is None or _is_phase(old, entry):
+        return False
+    return _effects(old, new).keys() == {_LEARNER}
+
+
+def _effects(old: Members, new: Configuration) -> dict[str, set[ServerId]]:
+    """Return what a configuration does, such as ``remove``, and to which servers."""
     before = {*old.voters, *old.learners}
     after = {*new.voters, *new.learners}
     changes = {
@@ -105,8 +123,4 @@ def _effects(old: Members, new: Configuration) -> list[str]:
         "promote": set(old.learners).intersection(new.voters),
         "demote": set(old.voters).intersection(new.learners),
     }
-    return [
-        f"{verb} S{ranges(sorted(servers), shortest=2).replace(' ', ',')}"
-        for verb, servers in changes.items()
-        if servers
-    ]
+    return {effect: servers for effect, servers in changes.items() if servers}
