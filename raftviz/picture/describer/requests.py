@@ -75,6 +75,8 @@ def _request(operation: OperationView, focus: Focus, client: str) -> DiagramRequ
     if serial := serial_of(operation):
         text += f" {serial_text(serial)}"
     result = result_note(operation, focus)
+    if missed_write(operation, focus.view) is not None and _has_moved_on(operation, focus):
+        result = DiagramNote(f"earlier: {result.text}", result.tone)
     return DiagramRequest(_server(operation), text, result, _arrow(operation), client)
 
 
@@ -102,8 +104,7 @@ def result_note(operation: OperationView, focus: Focus) -> DiagramNote:
     if operation.outcome is Outcome.FAILED:
         return DiagramNote(next(iter(failure_labels(operation)), "failed"), NoteTone.NO)
     if missed_write(operation, focus.view) is not None:
-        when = "earlier: " if _has_moved_on(operation, focus) else ""
-        return DiagramNote(when + outdated_answer_forms(operation)[0], NoteTone.WARNING)
+        return DiagramNote(outdated_answer_forms(operation)[0], NoteTone.WARNING)
     return DiagramNote(answer_forms(operation)[0], NoteTone.YES)
 
 

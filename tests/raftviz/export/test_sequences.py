@@ -56,6 +56,14 @@ def test_a_scene_has_a_sequence_diagram_only_on_request(option, expected, warnin
     assert [line for line in result.stderr.splitlines() if "warning" in line] == warnings
 
 
+def test_a_moment_with_messages_in_flight_is_not_said_to_have_none():
+    result = raftviz(
+        *shlex.split("export a.txt --to figure --output a.svg --at 5ms --show sequence")
+    )
+    assert "RequestVote" in words(Path("a.svg").read_bytes())
+    assert "because it shows a single moment" in result.stderr
+
+
 def test_a_gif_refuses_a_sequence_diagram():
     result = raftviz("export", "a.txt", "--show", "sequence", "--output", "a.gif")
     assert (result.exit_code, "not to a gif" in result.stderr) == (2, True)

@@ -8,6 +8,8 @@ from raft.core import events as core
 from raft.core.messages import ServerId
 from raftviz.explain.receipts import SnapshotFate, receipt_of
 from raftviz.model import events as ev
+from raftviz.model.quorum import cluster_configuration
+from raftviz.model.removal import is_member
 from raftviz.model.screen_parts import LogMark, ScreenPart
 from raftviz.model.text.snapshots import snapshot_names
 from raftviz.model.view import ClusterView
@@ -59,7 +61,7 @@ class Lifelines:
         view, lesson = self._view, self._focus.state.lesson
         event = view.sequence if self.changes else 0
         for face in faces_of(view, self._focus.subject.servers):
-            if face.status is CardStatus.STARTING:
+            if face.status is CardStatus.STARTING or self._has_yet_to_join(face.id):
                 continue
             shown = in_example(without(face, lesson.hidden), lesson.example)
             card = bare_card_of(shown, self._focus)
@@ -69,12 +71,17 @@ class Lifelines:
             point = Point(face.id, event, view.time)
             self.changes.append((point, card))
             is_campaign = card.look is ServerLook.CANDIDATE
-            is_reconfigured = old.configuration and card.configuration not in (
-                "",
-                old.configuration,
-            )
+            are_both_named = old.configuration and card.configuration
+            is_reconfigured = are_both_named and card.configuration != old.configuration
             if is_campaign or is_reconfigured or card.role != old.role:
                 self.acts.append(LaneAct(point, card))
+
+    def _has_yet_to_join(self, server: ServerId) -> bool:
+        """Return whether a new server runs, but is in no configuration yet."""
+        has_card = any(point.lane == server for point, _ in self.changes)
+        if has_card or self._view.servers[server].configuration.voters:
+            return False
+        return not is_member(server, cluster_configuration(self._view))
 
     def _note_on(self, event: ev.Event) -> tuple[Lane, DiagramNote] | None:
         """Return a server and what it does in an event, if the diagram notes that."""

@@ -49,6 +49,7 @@ class Fallback(enum.StrEnum):
     """Why a page has no sequence diagram."""
 
     HIDDEN = "it hides what the messages would show"
+    NO_EVENTS = "it shows a single moment"
     NO_MESSAGES = "it has no message to draw"
     TOO_LONG = f"its messages need more than {MAX_ROWS} rows, even from its last command"
     TOO_WIDE = f"more than {MAX_LANES} servers and clients take part"
@@ -63,7 +64,7 @@ def sequence_of(
 ) -> SequenceDiagram | Fallback:
     """Describe a page's news. ``events`` lead to the page from the cluster ``before``."""
     if not focus.news:
-        return Fallback.NO_MESSAGES
+        return Fallback.NO_EVENTS
     if not focus.may_show(ScreenPart.REASONS, ScreenPart.FAULTS):
         return Fallback.HIDDEN
     first = max(focus.news[0].sequence, focus.state.shown.roles.first + 1)

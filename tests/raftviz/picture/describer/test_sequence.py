@@ -98,6 +98,17 @@ def test_a_learner_and_a_removed_server_have_the_words_of_their_cards():
     assert "S4: learner, term 1." in lines
 
 
+def test_a_new_server_has_no_role_until_it_is_a_learner():
+    lines = said("add 4 as learner", "advance 40ms")
+    assert [line for line in lines if line.startswith("S4")] == ["S4.", "S4: learner, term 0."]
+
+
+def test_a_stale_answer_has_the_same_label_after_its_server_has_caught_up():
+    scene = *ELECT, "put x 1", SETTLE, "cut 1 -> 3", "put x 2", "advance 20ms"
+    lines = said("get x stale via 3", "heal all", "advance 100ms", scene=scene)
+    assert "From S3 to client: x=1, not latest." in lines
+
+
 def test_a_long_page_starts_at_a_later_command_and_counts_the_earlier_messages():
     writes = [line for value in "123" for line in (f"put x {value}", "advance 20ms")]
     lines = said(*writes)
