@@ -25,6 +25,7 @@ from raftviz.menus.table import (
     tab_of,
 )
 from raftviz.model.active_faults.links import network_faults
+from raftviz.model.screen_parts import Staging
 from raftviz.model.server_view import ServerView
 from raftviz.picture.cells.canvas import Canvas
 from raftviz.tui.actions.gestures import Gestures
@@ -244,7 +245,9 @@ class Menus:
     def _keys(self, *, in_lesson: bool) -> dict[str, list[_Row]]:
         state = self._state
         keys = offered(lesson=in_lesson, watching=state.lab.watching, lab=state.view.settings)
-        groups = by_topic(key for key in keys if key.name not in WITHOUT_BUTTON)
+        has_scenes = state.lesson.staging is Staging.SCENES
+        left_out = WITHOUT_BUTTON if has_scenes else (*WITHOUT_BUTTON, "scenes")
+        groups = by_topic(key for key in keys if key.name not in left_out)
         return {
             heading: [_Row(button_of(key, state), keycap=key.shown) for key in group]
             for heading, group in groups.items()

@@ -2,8 +2,10 @@
 
 from contextlib import closing
 
+import pytest
+
 from raftviz.viewer.keys import KEYS_BY_NAME
-from raftviz.web.menus import button_of
+from raftviz.web.menus import ALL_KEYS, button_of
 from tests.journeys.audience import audience_of_walkthrough
 from tests.journeys.test_back_in_lessons import press
 from tests.journeys.test_presenters_keys import SCRIPT, SIZE
@@ -41,3 +43,15 @@ def test_heal_is_offered_at_an_earlier_scene_whose_partition_has_healed(tmp_path
         press(audience, "N")
         assert button_of(KEYS_BY_NAME["heal"], audience.state).is_enabled
         assert not button_of(KEYS_BY_NAME["fork"], audience.state).is_enabled
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("link", "has_scenes"), [("?play=split-vote", True), ("?lesson=elections", False)]
+)
+def test_only_a_walkthrough_has_a_button_for_its_scenes(tmp_path, monkeypatch, link, has_scenes):
+    with closing(Tab(tmp_path, monkeypatch)) as tab:
+        tab.open(link)
+        tab.page.act("open", ALL_KEYS)
+        tab.settle()
+        assert ("'scenes'" in str(tab.shown["menu"])) == has_scenes
