@@ -206,6 +206,13 @@ def test_later_scenes_are_named_only_in_their_list_which_leads_to_any(lecture):
         assert scene_of(audience) == 1
 
 
+@pytest.mark.thorough
+def test_a_scene_without_title_and_caption_is_listed_by_its_commands(lecture):
+    with lecture(0, "#!raftviz run --rate 0\ntimeout 1\nadvance 1s\n") as audience:
+        audience.press("J")
+        audience.wait_for("1  timeout 1; advance 1s")
+
+
 def test_back_to_a_scene_that_was_never_shown_draws_no_other(lecture):
     with lecture(0) as audience:
         audience.recorder.call(lambda: audience.lesson.go_to_scene(3))
@@ -302,6 +309,17 @@ def test_one_key_returns_from_an_experiment_at_once(lecture, keys):
         audience.pause(1)
         assert (scene_of(audience), audience.state.prompt.notice) == (2, "")
         assert (audience.state.frozen, audience.state.past) == (True, None)
+
+
+def test_the_key_that_returns_to_a_scene_starts_over_only_at_the_end(lecture):
+    with lecture(2) as audience:
+        press(audience, ":kill 3", "s", "s")
+        assert scene_of(audience) == 2
+        press(audience, "j", "j", ":kill 3", "s")
+        assert scene_of(audience) == 4
+        assert audience.picture.shows("s start over")
+        press(audience, "s")
+        assert scene_of(audience) == 0
 
 
 @pytest.mark.thorough

@@ -296,10 +296,11 @@ class WalkthroughNavigator:
             self._go_to(self.playback, previous)
 
     def again(self) -> None:
-        """Return from an experiment to its scene, or else to the start, with a new cluster."""
+        """Rebuild the named scene on the screen. At the end, or without names, start over."""
         if self.playback is not None:
-            position = 0 if self.experiment_start is None else self._live_position
-            self._return_to(self.playback, position)
+            has_ended = self.is_over and self.experiment_start is None
+            keeps_place = self._walkthrough.is_staged and not has_ended
+            self._return_to(self.playback, self._shown_position if keeps_place else 0)
 
     def jump(self) -> None:
         """Play the rest of the scene, or else the next scene, at once."""

@@ -131,8 +131,12 @@ def step_rows(run: LessonRun) -> list[Text]:
 
 
 def scene_rows(scenes: Sequence[Scene]) -> list[Text]:
-    labels = (printable(scene.title or scene.caption, MAX_LABEL) for scene in scenes)
-    return [_numbered(index, label) for index, label in enumerate(labels)]
+    return [_numbered(index, _scene_label(scene)) for index, scene in enumerate(scenes)]
+
+
+def _scene_label(scene: Scene) -> str:
+    commands = "; ".join(line.text for line in scene.lines)
+    return printable(scene.title or scene.caption or commands, MAX_LABEL)
 
 
 def _numbered(index: int, label: str, mark: str = " ") -> Text:

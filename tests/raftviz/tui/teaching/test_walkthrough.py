@@ -68,20 +68,21 @@ async def test_a_plain_script_is_played_a_command_at_a_time():
 
 
 @pytest.mark.thorough
-async def test_the_caption_describes_the_scene_that_was_played_last():
+@pytest.mark.parametrize("key", ["n", "j"])
+async def test_the_caption_describes_the_scene_that_was_played_last(key):
     lab = FakeLab(*cluster(5, leader=1, term=1))
     async with explorer(lab, NARROW, story(STAGED)) as pilot:
         state = pilot.app.state
         assert "S1 is down" not in text_of(pilot)
-        for key in "nj":
-            shown = await press(pilot, key)
-            assert lab.commands[:3] == ["kill 1", "expect !s1.alive", "kill 2"]
-            assert "S1 is down: it crashed." in shown
-            assert "expect" not in shown
-            assert state.lesson.subject.servers == {1}
-            assert not pilot.app.panels.cluster.display
-            assert "S1 is down" not in await press(pilot, "s")
-            assert not state.lesson.subject
+        shown = await press(pilot, key)
+        played = [command for command in lab.commands if command != "begin"]
+        assert played[:3] == ["kill 1", "expect !s1.alive", "kill 2"]
+        assert "S1 is down: it crashed." in shown
+        assert "expect" not in shown
+        assert state.lesson.subject.servers == {1}
+        assert not pilot.app.panels.cluster.display
+        assert "S1 is down" not in await press(pilot, "N")
+        assert not state.lesson.subject
         await pilot.click(offset=(text_of(pilot).splitlines()[1].index("2"), 1))
         assert "S1 is back." in await press(pilot)
 
