@@ -103,7 +103,7 @@ async def test_links_that_were_made_equal_stay_so_when_faults_are_removed(lab):
 async def test_a_slow_link_is_not_labelled_with_jitter(lab):
     await lab.do("delay 1 2 100ms")
     (link,) = faults_of(lab.view).links
-    assert link.labels[0] == "slow 100 ms"
+    assert link.descriptions[0] == "slow 100 ms"
 
 
 @pytest.mark.parametrize(
