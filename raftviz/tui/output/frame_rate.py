@@ -7,6 +7,7 @@ import math
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from itertools import count
 
 TICK = 1 / 30
 """The seconds between ticks of the screen's timer. At most one frame is drawn per tick."""
@@ -29,12 +30,9 @@ NEARLY = 0.8
 FEW_OBJECTS = 700
 """The number of new objects below which a garbage collection is not worth its fixed cost."""
 SWEEPS = 9000
-"""The number of young-generation garbage collections between two full collections.
-
-That is at least five minutes of animation.
-"""
+"""The number of timer ticks between two full garbage collections: five minutes of animation."""
 _MIDDLE_GENERATION = 1
-_OLDEST_GENERATION = 2
+_sweep_numbers = count(1)
 
 
 def enable_young_collections() -> None:
@@ -53,9 +51,11 @@ def sweep() -> None:
     Left alone, Python collects in large batches that delay keys. A full collection takes a tenth
     of a second with a busy cluster and finds little, so it runs rarely.
     """
-    new_objects, _, sweeps_since_full = gc.get_count()
-    if new_objects >= FEW_OBJECTS:
-        gc.collect(_OLDEST_GENERATION if sweeps_since_full >= SWEEPS else _MIDDLE_GENERATION)
+    new_objects, _, _ = gc.get_count()
+    if next(_sweep_numbers) % SWEEPS == 0:
+        gc.collect()
+    elif new_objects >= FEW_OBJECTS:
+        gc.collect(_MIDDLE_GENERATION)
 
 
 @dataclass(slots=True)

@@ -45,6 +45,7 @@ def test_new_garbage_goes_at_once_and_old_garbage_in_the_end(monkeypatch) -> Non
     sweep()
     assert new() is None
     del kept
+    monkeypatch.setattr("raftviz.tui.output.frame_rate.FEW_OBJECTS", math.inf)  # an idle screen
     for _ in range(3):
         sweep()
     assert old() is None
