@@ -133,6 +133,7 @@
 )
 
 // A group's *frame* has the scale of its pictures, and the upper left corners of picture and text.
+// A text that has room to spare moves down by at most `slack`, away from the picture.
 // `extent` is the size of the largest picture, and `room` is the height below the header.
 #let text-below(slides, extent, room) = {
   let scale-above(text-height) = (room - gap - text-height) / extent.height
@@ -153,6 +154,7 @@
     scale: scale,
     picture: (left: (width - scale * extent.width) / 2, top: padding),
     text: (left: 0pt, top: scale * extent.height + gap + 2 * padding),
+    slack: calc.max(0pt, 2 * (max-gap - gap) - padding),
   )
 }
 
@@ -163,6 +165,7 @@
     scale: scale,
     picture: (left: 0pt, top: 0pt),
     text: (left: scale * extent.width + column-gap, top: 0pt),
+    slack: 0pt,
   )
 }
 
@@ -238,7 +241,9 @@
 // A question that has no room beside its picture does without it, if an earlier page has shown it.
 #let illustrated-pages-of(slide, frame, header, is-picture-known) = {
   let head = header-of(slide) + picture-of(slide.picture, frame, header)
-  let head-height = header + frame.text.top
+  let text-height = tallest-body((slide,), sizes-with-picture.first(), width - frame.text.left)
+  let spare = calc.max(0pt, height - header - frame.text.top - text-height)
+  let head-height = header + frame.text.top + calc.min(frame.slack, spare / 2)
   let with-picture(slide) = page-of(slide, head, head-height, frame.text.left, sizes-with-picture)
   let start = start-of-overflow(slide, width - frame.text.left, height - head-height)
   if start == none {

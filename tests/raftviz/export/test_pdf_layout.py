@@ -139,6 +139,16 @@ def test_a_picture_keeps_its_place_and_size_in_its_group(typeset):
     assert first[0].size < of_other_group[0].size == 18
 
 
+def test_a_short_text_keeps_clear_of_a_picture_that_a_long_one_crowds(typeset):
+    pdf = typeset(
+        Slide("Question", picture(), choices(6), group=1),
+        Slide("Answer", picture(), ("A line.",), group=1),
+    )
+    _, answer = page_pieces(pdf)
+    (line,) = (piece for piece in answer if piece.text == "A line.")
+    assert line.top - corners(answer)[-1].bottom >= line.size
+
+
 def test_a_long_text_continues_after_a_sentence_below_the_same_picture(typeset):
     pdf = typeset(Slide("Long", picture(), (markdown(sentences(25)),), bookmark="Long"))
     pages = page_pieces(pdf)
