@@ -64,11 +64,12 @@ class _Describer:
             arrow_of(flight, focus, has_logs=self._is_about_logs) for flight in self._flights
         ]
         links = faulty_links(focus, has_messages=bool(messages))
+        has_tally = self._majorities is not None
         return Diagram(
             servers={face.id: self._server(face) for face in sorted(faces, key=lambda f: f.id)},
             indexes=self._logs.indexes if focus.may_show(ScreenPart.LOGS) else range(0),
             is_about_logs=self._is_about_logs,
-            sides=partition_in(focus, has_tally=self._majorities is not None),
+            sides=partition_in(focus, has_tally=has_tally, has_votes=bool(self._votes)),
             arrows=(*messages, *links.arrows),
             omitted_messages=self._omitted_messages(),
             requests=requests_in(focus),

@@ -32,16 +32,18 @@ class FaultyLinks(NamedTuple):
     footnotes: list[DiagramNote]
 
 
-def partition_in(focus: Focus, *, has_tally: bool) -> tuple[DiagramSide, ...]:
+def partition_in(focus: Focus, *, has_tally: bool, has_votes: bool) -> tuple[DiagramSide, ...]:
     """Return the sides of the network in the order of their lowest ids; none if it is whole.
 
-    Beside a tally, which counts server by server, the sides have no labels.
+    Beside a tally, which counts server by server, the sides have no labels. Nor have they beside
+    the votes during a change of voters, which are counted by the same configurations.
     """
     sides = sorted(sides_of(focus.view), key=lambda side: side.servers)
     telling = [side for side in sides if _runs(side, focus) or not focus.reproduces_figure]
     if len(telling) <= 1:
         return ()
-    has_labels = focus.may_show(ScreenPart.SIDES) and not (focus.reproduces_figure or has_tally)
+    is_counted = has_tally or (has_votes and any(side.configuration_name for side in sides))
+    has_labels = focus.may_show(ScreenPart.SIDES) and not (focus.reproduces_figure or is_counted)
     return tuple(DiagramSide(side.servers, _label(side) if has_labels else None) for side in sides)
 
 

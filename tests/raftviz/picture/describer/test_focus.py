@@ -141,6 +141,18 @@ def test_a_request_is_drawn_while_it_is_news():
     assert "put x=1, OK" in said(*ELECT, *WRITE, marks="", is_news=True)
 
 
+def test_votes_replace_the_counts_of_the_sides_only_during_a_change_of_voters():
+    def labels(*commands, marks):
+        election = "partition 1 | 2 3 4", "timeout 2", "advance 25ms"
+        diagram = figure(*commands, *election, marks=marks, is_news=True)
+        return [side.label is not None for side in diagram.sides]
+
+    change = *JOIN, "step until s1.last_index == 3"
+    assert labels(*change, marks="votes") == [False, False]
+    assert labels(*change, marks="") == [True, True]
+    assert labels("begin servers 4", *ELECT, marks="votes") == [True, True]
+
+
 def test_the_clients_of_two_sides_have_names():
     split = "partition 1 2 | 3 4 5", "timeout 3", "step until leaders == 2"
     requests = figure(*ELECT, *split, "put x 1 @3", "put x 2 @1", marks="clients").requests
