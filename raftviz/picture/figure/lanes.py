@@ -29,7 +29,6 @@ class LanesLayout:
     def __init__(self, pen: Pen, diagram: SequenceDiagram, height: float) -> None:
         self._pen = pen
         self._diagram = diagram
-        self._waits = widest(pen.dim(row.wait) for row in diagram.rows)
         self._place_lanes(is_stacked=False)
         if self.width > MAX_WIDTH:
             self._place_lanes(is_stacked=True)
@@ -48,7 +47,7 @@ class LanesLayout:
             labels = (row.labels.get(lane) for row in diagram.rows)
             cards = (self._card(label) for label in labels if isinstance(label, DiagramServer))
             reaches.append(widest([head, *cards]) / 2)
-        left = reaches[0] + (self._waits and self._waits + GAP)
+        left = reaches[0]
         roomy = min((MAX_WIDTH - left - reaches[-1]) // (len(reaches) - 1), MAX_LANE)
         self._spacing = max(roomy, *(sum(pair) + _HEAD_PADDING for pair in pairwise(reaches)))
         self._x = {lane: left + place * self._spacing for place, lane in enumerate(self._heads)}
@@ -80,7 +79,6 @@ class LanesLayout:
             svg += head.at(self._x[lane], self._top - head.height / 2, CENTRE)
         for number, row in enumerate(diagram.rows):
             y = self._y(number)
-            svg += pen.dim(row.wait).at(self._waits, y, RIGHT)
             svg += "".join(self._label(lane, label, y) for lane, label in row.labels.items())
             svg += self._names(row.exchange, y) if row.exchange else ""
         for number, row in enumerate(diagram.rows):  # no label covers an arrow
@@ -139,6 +137,8 @@ class LanesLayout:
         ends = {max(*others, hub), min(*others, hub)} - {hub}
         longer, *shorter = sorted((end - hub for end in ends), key=abs, reverse=True)
         label = exchange.label
+        if label.tone is NoteTone.NO:  # a cross means only a lost message
+            label = replace(label, tone=NoteTone.BAD)
         colour = self._colour(exchange) if label.tone is NoteTone.PLAIN else ""
         full = self._pen.note(label, colour)
         short = self._pen.note(replace(label, text=label.short or label.text), colour)
@@ -151,8 +151,10 @@ class LanesLayout:
 
     def _name(self, name: Graphic, hub: float, side: float, y: float) -> str:
         """Put a label between the hub and the next lane. A long one interrupts that lane."""
+        if name.width + LIFELINE <= self._spacing:
+            return name.at(hub + copysign(self._spacing / 2, side), y, CENTRE)
         name = self._pen.on_paper(name)
-        middle = hub + copysign(max(self._spacing / 2, name.width / 2 + LIFELINE), side)
+        middle = hub + copysign(name.width / 2 + LIFELINE, side)
         return name.at(min(max(middle, name.width / 2), self.width - name.width / 2), y, CENTRE)
 
     def _arrows(self, exchange: SequenceExchange, y: float) -> str:

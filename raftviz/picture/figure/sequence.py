@@ -39,8 +39,6 @@ class SequenceRow:
     labels: Mapping[Lane, DiagramServer | DiagramNote]
     states: Mapping[Lane, DiagramServer]
     """The lifelines whose look changes in this row."""
-    wait: str
-    """The time since the previous row, if that is long."""
 
 
 class OperationBar(NamedTuple):

@@ -54,7 +54,7 @@ def server_arrows(messages: Sequence[Transmission], focus: Focus) -> list[Arrow]
             distinct.setdefault(gist, sent)
     requests = {sent: request_of(sent, focus.view.journal) for sent in distinct.values()}
     drawn = [sent for sent in with_requests(requests) if sent in messages]
-    return _with_losses_aligned([_arrow(sent, focus) for sent in drawn])
+    return _with_broadcasts_aligned([_arrow(sent, focus) for sent in drawn])
 
 
 def _fate(sent: Transmission) -> Fate:
@@ -97,8 +97,8 @@ def _present(lane: Lane, focus: Focus) -> Point:
     return Point(lane, focus.view.sequence + 1, focus.view.time)
 
 
-def _with_losses_aligned(arrows: list[Arrow]) -> list[Arrow]:
-    """Let a lost message end with the rest of its broadcast, although a link drops it at once."""
+def _with_broadcasts_aligned(arrows: list[Arrow]) -> list[Arrow]:
+    """Let a message that has not arrived end with the rest of its broadcast, to stand by it."""
     ends = {
         (arrow.start.lane, arrow.start.time, arrow.label): arrow.end
         for arrow in sorted(arrows, key=lambda arrow: arrow.end.event, reverse=True)
@@ -106,7 +106,7 @@ def _with_losses_aligned(arrows: list[Arrow]) -> list[Arrow]:
     }
     for at, arrow in enumerate(arrows):
         end = ends.get((arrow.start.lane, arrow.start.time, arrow.label))
-        if end and arrow.fate is Fate.LOST:
+        if end and arrow.fate is not Fate.DELIVERED:
             arrows[at] = replace(arrow, end=end._replace(lane=arrow.end.lane))
     return arrows
 

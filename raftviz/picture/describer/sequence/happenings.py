@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from itertools import permutations, starmap
 from typing import NamedTuple
 
 from raftviz.picture.content.legs import Fate
@@ -95,6 +96,12 @@ def _precedes(other: Happening, new: Happening) -> bool:
     )
 
 
+def happens_at(happening: Happening, point: Point) -> bool:
+    """Return whether a happening ends on a lane at an instant. A lost message reaches no lane."""
+    last = _points_of(happening)[-1]
+    return (last.lane, last.time) == (point.lane, point.time)
+
+
 def _points_of(happening: Happening) -> tuple[Point, ...]:
     """Return where a happening touches a lane. Only a delivered message has two such points."""
     is_delivered = isinstance(happening, Arrow) and happening.fate is Fate.DELIVERED
@@ -108,8 +115,16 @@ def _can_share(row: Row, new: Happening) -> bool:
         return are_cards and first.end.time == new.end.time
     if (first.label, first.colour, first.start.time) != (new.label, new.colour, new.start.time):
         return False
-    fates = {each.fate for each in (*row, new) if isinstance(each, Arrow)}
+    arrows = [each for each in (*row, new) if isinstance(each, Arrow)]
+    fates = {each.fate for each in arrows}
     if all(each.start.lane == new.start.lane for each in row):
-        return not fates >= {Fate.DELIVERED, Fate.IN_FLIGHT}  # a solid line would hide the dashes
+        hides_dashes = fates >= {Fate.DELIVERED, Fate.IN_FLIGHT}
+        return not hides_dashes and not any(starmap(_runs_through_cross, permutations(arrows, 2)))
     is_fan_in = all(each.end.lane == new.end.lane for each in row)
     return is_fan_in and len(fates) == 1  # a cross would not show whose message is lost
+
+
+def _runs_through_cross(arrow: Arrow, other: Arrow) -> bool:
+    """Return whether a message that is not lost passes the place where another one is."""
+    passes = min(arrow.lanes) < other.end.lane < max(arrow.lanes)
+    return passes and other.fate is Fate.LOST and arrow.fate is not Fate.LOST

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from raft.core import events as core
 from raft.core.messages import ServerId
@@ -73,7 +74,9 @@ class Lifelines:
             is_campaign = card.look is ServerLook.CANDIDATE
             are_both_named = old.configuration and card.configuration
             is_reconfigured = are_both_named and card.configuration != old.configuration
-            if is_campaign or is_reconfigured or card.role != old.role:
+            if old.look is ServerLook.DOWN and card.look is not ServerLook.DOWN:
+                self.acts.append(LaneAct(point, replace(card, role="restarted")))
+            elif is_campaign or is_reconfigured or card.role != old.role:
                 self.acts.append(LaneAct(point, card))
 
     def _has_yet_to_join(self, server: ServerId) -> bool:

@@ -9,7 +9,6 @@ from math import inf
 from raftviz.model import events as ev
 from raftviz.model.operation_view import OperationView
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.model.text.durations import duration_text
 from raftviz.model.text.nouns import plural
 from raftviz.model.view import ClusterView
 from raftviz.picture.content.legs import MAX_OPERATIONS, Fate, legs_of
@@ -20,7 +19,7 @@ from raftviz.picture.describer.sequence.arrows import (
     messages_since,
     server_arrows,
 )
-from raftviz.picture.describer.sequence.happenings import Arrow, LaneAct, Row, rows_of
+from raftviz.picture.describer.sequence.happenings import Arrow, LaneAct, Row, happens_at, rows_of
 from raftviz.picture.describer.sequence.lifelines import Lifelines
 from raftviz.picture.figure.diagram import DiagramNote, DiagramServer
 from raftviz.picture.figure.sequence import (
@@ -41,8 +40,6 @@ MAX_EVENTS = 3000
 """The most events of a page. The journal and the causes keep those of so many."""
 MAX_STARTS = 12
 """Only this many of a page's latest commands are tried as the start."""
-LONG_WAIT = 0.05
-"""The seconds since the previous row from which a row states that time."""
 
 
 class Fallback(enum.StrEnum):
@@ -119,7 +116,6 @@ class _Describer:
     def _diagram(self, rows: list[Row], start: int) -> SequenceDiagram:
         heads = {**self._clients(rows, start), **self._servers(rows)}
         cards = dict(heads)
-        shows_waits = self._focus.may_show(ScreenPart.TIMERS)
         drawn = []
         for number, (row, states) in enumerate(zip(rows, self._states(rows), strict=True)):
             above = [each for earlier in rows[:number] for each in earlier]
@@ -127,8 +123,7 @@ class _Describer:
             is_late = any(self._is_overtaken(arrow, above, cards) for arrow in arrows)
             exchange = _exchange(arrows, is_overtaken=is_late) if arrows else None
             labels = {each.end.lane: each.label for each in row if isinstance(each, LaneAct)}
-            wait = _wait(row, above) if shows_waits else ""
-            drawn.append(SequenceRow(exchange, labels, states, wait))
+            drawn.append(SequenceRow(exchange, labels, states))
             cards |= states
         bars = tuple(self._bars(rows, start).values())
         return SequenceDiagram(heads, tuple(drawn), bars, self._footnote(rows, start))
@@ -158,7 +153,7 @@ class _Describer:
         states: list[dict[Lane, DiagramServer]] = [{} for _ in rows]
         for point, card in self._lifelines.changes:
             earlier = [
-                ((each.end.lane, each.end.time) == (point.lane, point.time), number)
+                (happens_at(each, point), number)
                 for number, row in enumerate(rows)
                 for each in row
                 if each.end.event <= point.event
@@ -236,9 +231,3 @@ def _exchange(arrows: list[Arrow], *, is_overtaken: bool) -> SequenceExchange:
     messages = tuple(SequenceMessage(*arrow.lanes, arrow.fate is Fate.LOST) for arrow in arrows)
     label = DiagramNote(text, label.tone, short)
     return SequenceExchange(label, arrows[0].colour, messages, Fate.IN_FLIGHT in fates)
-
-
-def _wait(row: Row, above: Row) -> str:
-    """Return for how long nothing was drawn before a row, if that is long."""
-    seconds = row[0].start.time - max((each.end.time for each in above), default=inf)
-    return f"+{duration_text(seconds)}" if seconds >= LONG_WAIT else ""

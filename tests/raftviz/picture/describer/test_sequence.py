@@ -15,6 +15,8 @@ from raftviz.model.screen_parts import ScreenPart, marks_named
 from raftviz.picture.describer.focus import Focus
 from raftviz.picture.describer.sequence.page import MAX_ROWS, Fallback, sequence_of
 from raftviz.picture.figure.metrics import MAX_WIDTH, MIN_SCALE
+from raftviz.picture.figure.pen import DrawnSign
+from raftviz.picture.figure.sequence import SequenceMessage
 from raftviz.slides.figures import HEIGHT_ABOVE_CAPTION, pictures_of
 from raftviz.slides.sequences import sequence_description
 from raftviz.viewer.copies import copy_of
@@ -88,6 +90,44 @@ def test_a_message_that_its_sender_has_outlived_says_so():
     assert lines.index("S2: leader, term 2.") < lines.index(
         "From S2 to S3: RequestVote, sent earlier."
     )
+
+
+def test_a_message_in_flight_stands_with_the_rest_of_its_broadcast():
+    assert said("delay 2 -> 3 35ms", "timeout 2", "advance 21ms")[3:9] == [
+        "S2: candidate, term 2.",
+        "From S2 to S1: RequestVote.",
+        "From S2 to S3: RequestVote, in flight.",
+        "S1: follower, term 2.",
+        "From S1 to S2: vote.",
+        "S2: leader, term 2.",
+    ]
+
+
+def test_no_arrow_runs_through_the_cross_of_a_lost_message():
+    assert said("cut 1 -> 2", "put x 1", "advance 15ms")[5:7] == [
+        "From S1 to S2: AppendEntries 2 x=1, lost.",
+        "From S1 to S3: AppendEntries 2 x=1.",
+    ]
+
+
+def test_a_lost_message_does_not_change_its_receivers_lifeline():
+    scene = "begin servers 5", *ELECT[1:], "kill 1", "cut 2 5", "cut 3 4"
+    rows = diagram("timeout 2 3", "thaw", "wait 15ms", scene=scene).rows
+    (cause,) = (row.exchange for row in rows if 4 in row.states)
+    assert SequenceMessage(2, 4) in cause.messages
+
+
+def test_a_denial_has_no_cross():
+    drawn = diagram("timeout 2 3", "advance 21ms")
+    (picture,) = pictures_of([drawn], "light", HEIGHT_ABOVE_CAPTION)
+    assert "denied" in picture.drawing.svg
+    assert DrawnSign.CROSS.value not in picture.drawing.svg
+
+
+def test_a_restart_is_called_a_restart_whatever_the_servers_standing():
+    scene = *ELECT, "kill 3", "members 1 2", "advance 100ms"
+    lines = said("restart 3", "timeout 3", "advance 5ms", scene=scene)
+    assert lines[3:5] == ["S3: restarted, term 1.", "S3: candidate, term 2."]
 
 
 def test_a_learner_and_a_removed_server_have_the_words_of_their_cards():
