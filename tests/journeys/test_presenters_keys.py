@@ -349,6 +349,30 @@ def test_only_the_presenters_change_of_members_is_answered_in_the_status_line(le
         audience.wait_for("add 5 as learner +→ S5 is a learner")
 
 
+def is_covered(audience):
+    return audience.state.prompt.typing or len(audience.recorder.explorer.screen_stack) > 1
+
+
+@pytest.mark.parametrize("key", ["PgDn", "PgUp"])
+def test_a_remote_dismisses_an_error_or_an_answer_before_it_moves_on(lecture, key):
+    with lecture(2) as audience:
+        for command in (":crash S1", ":status"):
+            press(audience, command)
+            assert is_covered(audience)
+            press(audience, key)
+            assert not is_covered(audience)
+            assert scene_of(audience) == 2
+
+
+@pytest.mark.thorough
+def test_a_remote_dismisses_an_error_in_a_lesson():
+    with audience_of_lesson(SIZE, load("elections")) as audience:
+        audience.press(":crash S1")
+        assert is_covered(audience)
+        audience.press("PgDn")
+        assert not is_covered(audience)
+
+
 @pytest.mark.parametrize("keys", ["jj", "jjjN"], ids=["present", "revisited"])
 def test_next_does_not_overtake_a_command(lecture, keys):
     with lecture(0) as audience:
