@@ -99,6 +99,10 @@ class LessonPresentation:
         """Whether the logs reproduce a figure, which is about all their terms."""
         return bool(self.subject.labels or self.example)
 
+    def precedes_experiment(self, event: int) -> bool:
+        """Return whether an event belongs to a named scene that the user has left."""
+        return self.experiment_start is not None and event <= self.experiment_start
+
     def relabelled(self, pieces: Pieces) -> list[Piece]:
         """Return pieces of text with the example's labels, to be measured and drawn verbatim."""
         return [(self.example.relabel(text), style) for text, style in pieces]

@@ -13,12 +13,12 @@ from raftviz.commands import language
 from raftviz.commands.availability import is_useful, refused_verbs
 from raftviz.commands.clients import TextCommand
 from raftviz.commands.language import CommandText
-from raftviz.commands.pending import ends_pending_change
+from raftviz.commands.pending import begins_pending_change, ends_pending_change
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.diagnosis.stalls.stall import ClusterStall
 from raftviz.explain.decisions import Decisions
 from raftviz.explain.statement import Statement
-from raftviz.model.events import Event, LabStarted
+from raftviz.model.events import CommandGiven, Event, LabStarted
 from raftviz.model.journal import Flight
 from raftviz.model.pace import Guidance
 from raftviz.model.screen_parts import ALL_MARKS, LogMark, PictureOption, ScreenPart
@@ -81,6 +81,8 @@ class ScreenState:
     _lesson: LessonPresentation = FREE_PLAY
     _goal_shown_at: float | None = None
     """The real time at which a lesson last reached its goal."""
+    _change_begun_in: dict[str, int] = field(default_factory=dict, compare=False)
+    """The event in which each change last became pending, by its command."""
 
     lab: LabStatus = field(default_factory=LabStatus)
     ending: LabEnding = field(default_factory=LabEnding)
@@ -109,8 +111,7 @@ class ScreenState:
                 self.lab.warning = warning
         if self.masked is not None:
             self.masked.fold(events, shown_at, self.real_now)
-        is_scripted = self._lesson.is_setting_up or self._lesson.is_on_script
-        if not (is_scripted or self.lab.recorded):
+        if not self.lab.recorded:
             self._report_ended_changes(events)
         if (
             self.selection.pending_split
@@ -134,10 +135,19 @@ class ScreenState:
         """Give the status line to the outcome of a pending change, even after other commands."""
         for event in events:
             what = event.what
-            if ends_pending_change(what):
+            if isinstance(what, CommandGiven) and begins_pending_change(what):
+                self._change_begun_in[what.text] = event.sequence
+            elif ends_pending_change(what) and not self._is_scripted(what):
                 answer = Answer(what.ok, what.answer, event.sequence)
                 self.prompt.last_command = CommandStatus(CommandText(what.text), answer)
                 self.prompt.notice = ""
+
+    def _is_scripted(self, change: CommandGiven) -> bool:
+        """Return whether a scene began a pending change, and not the user."""
+        if self._lesson.is_setting_up or self._lesson.is_on_script:
+            return True
+        begun_in = self._change_begun_in.get(change.text, 0)
+        return self._lesson.precedes_experiment(self.live.current_number(begun_in))
 
     # --- The lesson --------------------------------------------------------------------------
 

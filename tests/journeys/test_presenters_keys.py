@@ -373,6 +373,13 @@ def test_a_remote_dismisses_an_error_in_a_lesson():
         assert not is_covered(audience)
 
 
+def test_an_experiment_does_not_answer_the_scripts_change_of_members():
+    with audience_of_walkthrough((120, 30), "joint-consensus") as audience:
+        press(audience, *["j"] * 7, ":kill S1")
+        stop_after(audience, "PgDn")
+        assert audience.state.prompt.last_command.text == "kill S1"
+
+
 @pytest.mark.parametrize("keys", ["jj", "jjjN"], ids=["present", "revisited"])
 def test_next_does_not_overtake_a_command(lecture, keys):
     with lecture(0) as audience:
