@@ -17,7 +17,7 @@ from __future__ import annotations
 
 import enum
 import math
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from raft.core.events import EntriesAppended, Role, TimerArmed, VoteReceived
@@ -215,15 +215,28 @@ def find_stops(
     begins_change: Callable[[Payload], bool],
     ends_change: Callable[[Payload], bool],
 ) -> list[int]:
-    """Return the last event of each stop of a past run. Of idle stops in a row, only one counts.
+    """Return the last event of each stop of a past run. Of idle stops in a row, only one counts."""
+    stops = []
+    previous = StopKind.IDLE
+    for event, kind in classify_stops(events, begins_change, ends_change):
+        if kind is not StopKind.IDLE or previous is not StopKind.IDLE:
+            stops.append(event)
+        previous = kind
+    return stops
+
+
+def classify_stops(
+    events: Iterable[Event],
+    begins_change: Callable[[Payload], bool],
+    ends_change: Callable[[Payload], bool],
+) -> Iterator[tuple[int, StopKind]]:
+    """Yield the last event and the kind of every stop of a past run.
 
     The predicates recognise a pending change, which only the command language can do.
     """
     view = ClusterView()
     finder = StopFinder()
     pending = 0
-    stops = []
-    previous = StopKind.IDLE
     previous_at = 0.0
     snapshot = None
     for number, instant in enumerate(instants(events)):
@@ -246,13 +259,9 @@ def find_stops(
         stop = finder.end_instant(
             view, pending_changes=pending, waited=view.time - previous_at, is_overdue=is_overdue
         )
-        if stop is None:
-            continue
-        if stop is not StopKind.IDLE or previous is not StopKind.IDLE:
-            stops.append(view.sequence)
-        previous = stop
-        previous_at = view.time
-    return stops
+        if stop is not None:
+            yield view.sequence, stop
+            previous_at = view.time
 
 
 def _resumes_time(instant: Iterable[Event]) -> bool:

@@ -8,7 +8,7 @@ from functools import cache, cached_property, partial
 
 from raftviz.commands.pending import begins_pending_change, ends_pending_change
 from raftviz.explain.instants import begins_instant, is_later, starts_with_snapshot
-from raftviz.explain.stops import find_stops
+from raftviz.explain.stops import StopKind, classify_stops, find_stops
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event, Printed
 from raftviz.model.text.events import noteworthy
 from raftviz.model.view import ClusterView
@@ -78,6 +78,13 @@ class FetchedChapter:
         in_order = sorted({*found, *_freezes(self.events)})
         by_picture = {self.first_with_picture_of(stop): stop for stop in in_order}
         return list(by_picture.values())
+
+    @cached_property
+    def eventful_stops(self) -> list[int]:
+        """The ``stops`` that follow more than a round of heartbeats."""
+        found = classify_stops(self.events, begins_pending_change, ends_pending_change)
+        idle = {self.first_with_picture_of(stop) for stop, kind in found if kind is StopKind.IDLE}
+        return [stop for stop in self.stops if self.first_with_picture_of(stop) not in idle]
 
     def first_with_picture_of(self, event: int) -> int:
         """Return the earliest event since which the cluster has looked as it does at ``event``.

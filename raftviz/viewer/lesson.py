@@ -81,6 +81,10 @@ class LessonPresentation:
         return self.staging is Staging.TEXT_ONLY
 
     @property
+    def is_experiment(self) -> bool:
+        return self.experiment_start is not None
+
+    @property
     def withholds_events(self) -> bool:
         """Whether the guests' explorers get no events: these are secret, or only set a scene."""
         return ScreenPart.EVENTS in self.hidden or self.is_setting_up

@@ -16,7 +16,6 @@ from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from itertools import groupby
-from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from raftviz.api.lab import Answer, Lab, LabError, Past
@@ -413,13 +412,17 @@ class TimeTravel:
 
     # --- The story's stops -------------------------------------------------------------------
 
+    def _stops_in(self, chapter: FetchedChapter) -> list[int]:
+        """Return the stops to visit. An experiment omits idle ones, to keep the way back short."""
+        return chapter.eventful_stops if self._state.lesson.is_experiment else chapter.stops
+
     async def previous_stop(self, *, was_running: bool) -> None:
         """Seek to the last stop before the picture. A running one has left its last event."""
         end = self.position
         shown = end + 1 if was_running else None
         while (past := await self._recall(end)) is not None:
             shown = shown or past.first_with_picture_of(end)
-            if earlier := [stop for stop in past.stops if stop < shown]:
+            if earlier := [stop for stop in self._stops_in(past) if stop < shown]:
                 await self._seek_stop(earlier[-1])
                 return
             if past.first > end:  # there is no older chapter
@@ -453,7 +456,7 @@ class TimeTravel:
     async def _play_to_next_stop(self) -> None:
         position = self.position
         present = self._state.live.view.sequence
-        stop = await self._first_after(position, attrgetter("stops")) or _PRESENT
+        stop = await self._first_after(position, self._stops_in) or _PRESENT
         self._heading_for = stop
         try:
             if self._state.animation.animates_steps:

@@ -380,6 +380,22 @@ def test_an_experiment_does_not_answer_the_scripts_change_of_members():
         assert audience.state.prompt.last_command.text == "kill S1"
 
 
+def test_back_skips_the_idle_stops_of_an_experiment(lecture):
+    with lecture(1) as audience:
+        press(audience, ":put x 1")
+        stops = [stop_after(audience, "PgDn")]
+        while not audience.state.prompt.notice:
+            stops.append(stop_after(audience, "PgDn"))
+        for _ in range(2):
+            stop_after(audience, "PgDn")
+        assert stop_after(audience, "PgUp") == stops[-2]
+        stop_after(audience, "PgDn")
+        assert audience.state.past is None
+        stop_after(audience, "PgDn")
+        assert audience.picture.shows("at rest: Page Up steps back to the scene, s jumps there")
+        assert audience.picture.shows("N step back to scene")
+
+
 @pytest.mark.parametrize("keys", ["jj", "jjjN"], ids=["present", "revisited"])
 def test_next_does_not_overtake_a_command(lecture, keys):
     with lecture(0) as audience:

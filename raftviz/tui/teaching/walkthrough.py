@@ -24,6 +24,7 @@ INDENT = 3
 MIN_ROWS = 2
 MAX_ROWS = 8
 """The most rows that the panel asks for. A longer caption scrolls."""
+STEP_BACK = Button("back", "N", "step back to scene")
 
 
 class WalkthroughPanel(Panel):
@@ -79,8 +80,9 @@ class WalkthroughPanel(Panel):
         command and for the list of scenes.
         """
         keys = list(reversed(self.navigator.buttons))
-        has_scene_ahead = self.navigator.experiment_start is None and not self.navigator.is_over
-        if self._walkthrough.is_staged and has_scene_ahead:
+        if self.navigator.experiment_start is not None:
+            return [STEP_BACK if key.name == STEP_BACK.name else key for key in keys]
+        if self._walkthrough.is_staged and not self.navigator.is_over:
             keys += Button("hint", "m", "one command"), Button("scenes", "J", "scenes")
         return keys
 
