@@ -396,6 +396,15 @@ def test_back_skips_the_idle_stops_of_an_experiment(lecture):
         assert audience.picture.shows("N step back to scene")
 
 
+def test_the_past_of_an_experiment_offers_only_the_lecturers_keys():
+    with audience_of_walkthrough((120, 30), "clients") as audience:
+        press(audience, *"jjjj", ":get x")
+        for key in ("PgDn", "PgDn", "PgUp"):
+            stop_after(audience, key)
+        assert audience.state.is_rewound
+        assert not audience.picture.shows("B recorded|fork here|Esc")
+
+
 @pytest.mark.parametrize("keys", ["jj", "jjjN"], ids=["present", "revisited"])
 def test_next_does_not_overtake_a_command(lecture, keys):
     with lecture(0) as audience:

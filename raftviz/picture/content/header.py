@@ -319,7 +319,7 @@ class HeaderFacts:
     def _recorded(self) -> Fact:
         """Return the size of the recording, while the past is shown."""
         size = self._state.lab.recorded_bytes
-        if not self._state.is_rewound or not size:
+        if not self._state.is_rewound or self._state.lesson.is_experiment or not size:
             return []
         amount = f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.0f} kB"
         return _texts(f"{amount} recorded")
