@@ -320,7 +320,7 @@ class Caption:
         elif current is not None:
             self._show(current, self._item)
         else:
-            self._show(self._situation(view), None)
+            self._show(self.situation(view), None)
         if reading is not None and self.event in (0, reading.news.event.sequence):
             self._is_whole |= reading.seconds >= FULL_READING
         is_lasting = self._item is None and not expects_news
@@ -405,7 +405,7 @@ class Caption:
             del self._milestones[0]
         return None
 
-    def _situation(self, view: ClusterView) -> Statement:
+    def situation(self, view: ClusterView) -> Statement:
         """Return the situation, which is derived once after each event.
 
         ``apply`` does not get concealed events, and a snapshot's events share one sequence number.
@@ -501,7 +501,7 @@ class Caption:
         if (surplus := self._surplus_in_focus(view)) is not None:
             self._show(surplus, None)
         elif (best := self._best_of_last_step(view)) is None:
-            self._show(_in_detail(self._situation(view), view), None)
+            self._show(_in_detail(self.situation(view), view), None)
         else:
             self._show(best.statement, best.item)
 
@@ -549,7 +549,7 @@ class Caption:
                 continue
             report = _Report(statement, item)
             if age > hop:
-                situation = situation or self._situation(view)
+                situation = situation or self.situation(view)
                 if report.is_overshadowed_by(situation):
                     continue
             yield report
@@ -566,7 +566,7 @@ class Caption:
             return now if now and now.headline == self.line.headline else None
         if self.line is _overview(view):
             return self.line
-        situation = self._situation(view)
+        situation = self.situation(view)
         return situation if self.line and situation.headline == self.line.headline else None
 
     def _show_next(self, view: ClusterView, rate: float, unread: Statement | None) -> None:
@@ -576,7 +576,7 @@ class Caption:
         event, it stays until the situation or a waiting event is at least as important. In slow
         motion, any waiting event replaces it.
         """
-        situation = self._situation(view)
+        situation = self.situation(view)
         self._discard_stale_items(view)
         best = max(self._waiting_reports(view, situation), key=_Report.importance, default=None)
         if unread is not None and self._item is not None:

@@ -296,7 +296,11 @@ class ScreenState:
         """The sentence below the picture, about a stall or else from ``caption``, with labels."""
         if self.lesson.hides_captions or self.omits_caption:
             return None
-        statement = self.shown.statement
+        shown = self.shown
+        statement = shown.statement
+        is_old_news = self.lesson.precedes_experiment(shown.current_number(shown.caption.event))
+        if is_old_news and statement is shown.caption.line:
+            statement = shown.caption.situation(shown.view)
         if statement is None or not self.lesson.example.labels:
             return statement
         return statement.reworded(self.lesson.example.relabel)

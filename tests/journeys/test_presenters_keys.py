@@ -405,6 +405,20 @@ def test_the_past_of_an_experiment_offers_only_the_lecturers_keys():
         assert not audience.picture.shows("B recorded|fork here|Esc")
 
 
+@pytest.mark.parametrize(
+    ("name", "scene", "command", "old_news"),
+    [
+        ("clients", 4, ":get x", "S2 commits index 4"),
+        ("log-compaction", 7, ":drop 1 -> 3", "S1 sends S3 a snapshot"),
+    ],
+)
+def test_an_experiment_does_not_begin_with_the_scenes_news(name, scene, command, old_news):
+    with audience_of_walkthrough((120, 30), name) as audience:
+        press(audience, *["j"] * scene, command)
+        audience.wait_for(LEFT_SCRIPT)
+        assert old_news not in audience.lesson.caption.text
+
+
 @pytest.mark.parametrize("keys", ["jj", "jjjN"], ids=["present", "revisited"])
 def test_next_does_not_overtake_a_command(lecture, keys):
     with lecture(0) as audience:
