@@ -20,8 +20,6 @@ _REACHED = "#!reached"
 _ABANDONED = "#!abandoned"
 _GUIDANCE = "#!guidance"
 _DRAWN = "#!drawn"
-AT_REST = "one round of heartbeats: the cluster is at rest"
-"""The answer to ``NextStop`` if nothing else has happened, and the cluster can commit."""
 
 
 @value

@@ -8,7 +8,7 @@ from typing import Any
 
 from textual.app import App
 
-from raftviz.api.holds import AT_REST, NextStop
+from raftviz.api.holds import NextStop
 from raftviz.api.lab import Answer
 from raftviz.commands.time import Freeze
 from raftviz.tui.actions.command_queue import Then
@@ -22,7 +22,7 @@ AT_GOAL = "time holds at the goal; Space resumes it, and :step steps on"
 DURING_VOTE = "a step could give the answer away; :step takes one anyway"
 AT_FRESH_GOAL = "time has just stopped at the goal; press Space again to resume it"
 AT_GOAL_WITHOUT_KEYS = "time holds at the goal until you resume it"
-EXPERIMENT_AT_REST = "the experiment is at rest: Page Up steps back to the scene, s jumps there"
+WAY_BACK = "Page Up leads to the scene"
 
 
 class StoryActions:
@@ -63,8 +63,9 @@ class StoryActions:
         state = self._state
         state.prompt.notice = ""
         answer = await self._send(str(NextStop()))
-        if answer.text == AT_REST and state.lesson.is_experiment and state.has_keyboard:
-            state.prompt.notice = EXPERIMENT_AT_REST
+        has_no_news = answer.ok and bool(answer.text)
+        if has_no_news and state.lesson.is_experiment and state.has_keyboard:
+            state.prompt.notice = f"{answer.text}; {WAY_BACK}"
         elif answer.text:
             state.prompt.notice = answer.text
 
