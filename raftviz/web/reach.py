@@ -30,6 +30,7 @@ UNUSED_FEATURES = (
     # Command lines, and tools for developers.
     *("_pyrepl", "argparse", "click._termui_impl", "click.shell_completion"),
     *("doctest", "pdb", "pydoc", "rich._inspect"),
+    *("getopt", "getpass", "pty", "py_compile", "tracemalloc"),
     # Substitutes for C modules that Pyodide has.
     *("_pydatetime", "_pydecimal"),
     # Rich's theme files and spinners, and Textual's own help.
