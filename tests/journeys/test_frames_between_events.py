@@ -1,5 +1,6 @@
 """A frame without an event reuses earlier work, and still shows what a full redraw would."""
 
+import math
 from unittest.mock import patch
 
 import pytest
@@ -24,7 +25,8 @@ def test_the_cluster_is_never_older_than_a_full_redraw(size):
                 assert panel.changes() == [], (keys, audience.now)
 
 
-def test_an_idle_cluster_derives_its_cards_in_few_frames():
+def test_an_idle_cluster_derives_its_cards_in_few_frames(monkeypatch):
+    monkeypatch.setattr("raftviz.tui.output.frame_rate.WINDOW", math.inf)  # whatever the CPU load
     with audience_of((80, 24), seed=5) as audience:
         audience.wait_for("sends heartbeats")
         with (
