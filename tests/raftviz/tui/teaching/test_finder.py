@@ -21,7 +21,7 @@ from tests.raftviz.tui.scenes import replication
 from tests.raftviz.tui.screens.test_palette import burst
 from tests.support.deadline import DEADLINE
 
-OF_A_STEP = "S1 has crashed, and S5 has timed out first"
+OF_A_STEP = "S1 has crashed, and S2 has timed out first"
 FIRST_USE = """
 import asyncio, sys
 import raftviz.tui.app
