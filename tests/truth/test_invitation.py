@@ -26,7 +26,7 @@ GENERAL = {
     "Only one server can get a majority of a term's votes.",
     "A term is a round of voting: one vote each.",
     "The leader sends what a follower lacks, and says what is committed.",
-    "A leader acks its own copy.",
+    "The leader acks too.",
     "The cluster is stalled.",  # the audit checks the stall itself
     "The end.",
 }
@@ -102,7 +102,7 @@ def is_outdated(real, server):
     return server.leads and server.term < real.leaders[-1].term
 
 
-@says(r"A write needs acks from a majority\.")
+@says(r"A write needs a majority of acks\.")
 def has_open_write(real):
     is_waiting = any(call.reply is None for call in real.calls.values())
     return is_waiting or any(each.core.commit_index < each.memory.last_index for each in real)
