@@ -20,10 +20,11 @@ def test_printed_plan_reads_back():
 
 @pytest.mark.thorough
 def test_user_presses_every_bound_key():
-    bursts = [burst for seed in range(20) for burst in draw(seed, 500).bursts]
+    """These are the plans of the sweep in tests/README.md."""
+    bursts = [burst for seed in range(1, 61) for burst in draw(seed, 500).bursts]
     actions = [action for burst in bursts for action in burst]
     sent = {text for action in actions for text in action.inputs}
-    assert len(actions) == 10_000
+    assert len(actions) == 30_000
     assert sent >= {key for group in tables.key_groups().values() for key in group}
 
 
