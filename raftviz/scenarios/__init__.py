@@ -7,6 +7,7 @@ the lists of scenarios leave them out.
 
 from __future__ import annotations
 
+from functools import cache
 from importlib.resources import files
 from importlib.resources.abc import Traversable
 
@@ -15,17 +16,18 @@ SUFFIX = ".txt"
 
 def names() -> list[str]:
     """Return the names of the scenarios that are listed, in alphabetical order."""
-    return _names_in(files(__name__))
+    return list(_names_in())
 
 
 def all_names() -> list[str]:
     """Return ``names()``, and then those of ``raftviz check``, such as ``check/election``."""
-    return [*names(), *(f"check/{name}" for name in _names_in(files(__name__) / "check"))]
+    return [*names(), *(f"check/{name}" for name in _names_in("check"))]
 
 
-def _names_in(folder: Traversable) -> list[str]:
-    found = (file.name for file in folder.iterdir())
-    return sorted(name.removesuffix(SUFFIX) for name in found if name.endswith(SUFFIX))
+@cache
+def _names_in(*folder: str) -> tuple[str, ...]:
+    found = (file.name for file in files(__name__).joinpath(*folder).iterdir())
+    return tuple(sorted(name.removesuffix(SUFFIX) for name in found if name.endswith(SUFFIX)))
 
 
 def path(name: str) -> Traversable:

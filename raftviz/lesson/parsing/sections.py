@@ -21,7 +21,7 @@ HEADING = re.compile(r"##\s")
 FENCE = "```"
 FENCE_LINE = re.compile(r"```|\s+```[^`]*$")
 _CONTAINERS = re.compile(r"(?:\s*+(?:>|[-+*]\s|[0-9]++[.)]\s))*+")
-_ID_LINE = re.compile(r'id = "[a-z0-9-]+"')
+_ID_LINE = re.compile(r'id = "([a-z0-9-]+)"')
 RULE = "---"
 _RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
 """The Markdown separator ``---``, and the forms into which autocorrection turns it."""
@@ -90,8 +90,8 @@ def table_with_id(source: Source, section: StepSection) -> Table:
     """Return a step's TOML block, or only its first line if that states the id, which is faster."""
     if text_start(source, section):
         first = section.line + 2 + _first_content(section.lines)
-        if _ID_LINE.fullmatch(source.lines[first - 1]):
-            return source.toml(first, first)
+        if stated := _ID_LINE.fullmatch(source.lines[first - 1]):
+            return Table(source, {"id": stated[1]}, first, first)
     table, _ = split_block(source, section)
     return table
 
