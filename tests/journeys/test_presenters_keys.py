@@ -1,5 +1,6 @@
 """The keys of a slide show move the tour and named scenes, and a lecturer can improvise."""
 
+import gc
 from contextlib import contextmanager
 
 import pytest
@@ -161,6 +162,31 @@ def test_a_command_acts_on_the_revisited_scene_after_a_replay_that_is_not_drawn(
         assert scene_of(audience) == 2
         press(audience, "n", "n")
         assert scene_of(audience) == 4
+
+
+def test_a_key_of_time_is_shown_as_pending_during_that_replay(lecture):
+    with lecture(4) as audience:
+        press(audience, "N", "N")
+        audience.recorder.call(lambda: audience.recorder.explorer.actions.press("faster"))
+        audience.look_after(0)
+        assert audience.state.revisits_scene
+        assert audience.picture.shows(": rate")
+
+
+def test_a_revisited_scene_needs_no_replay_to_be_rebuilt(lecture):
+    with lecture(4) as audience:
+        press(audience, "N", "N", "s")
+        assert (scene_of(audience), audience.sent) == (2, [])
+
+
+def test_a_seek_that_the_next_key_cancels_at_once_is_no_error(lecture):
+    with lecture(2) as audience:
+        press(audience, ":heal", "n", "n")
+        actions = audience.recorder.explorer.actions
+        audience.recorder.call(lambda: (actions.press("back"), actions.press("back")))
+        settle(audience)
+        gc.collect()  # warns of a coroutine that was never awaited
+        assert audience.state.is_rewound
 
 
 def test_a_revisited_scene_has_only_the_messages_of_its_moment(lecture):

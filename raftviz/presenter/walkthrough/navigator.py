@@ -297,10 +297,15 @@ class WalkthroughNavigator:
 
     def again(self) -> None:
         """Rebuild the named scene on the screen. At the end, or without names, start over."""
-        if self.playback is not None:
-            has_ended = self.is_over and self.experiment_start is None
-            keeps_place = self._walkthrough.is_staged and not has_ended
-            self._return_to(self.playback, self._shown_position if keeps_place else 0)
+        if self.playback is None:
+            return
+        has_ended = self.is_over and self.experiment_start is None
+        if has_ended or not self._walkthrough.is_staged:
+            self._return_to(self.playback, 0)
+        elif self._visits.shown is None or self._visits.is_animating:
+            self._return_to(self.playback, self._shown_position)
+        else:  # a revisited scene is intact
+            self._forget_requests()
 
     def jump(self) -> None:
         """Play the rest of the scene, or else the next scene, at once."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import weakref
 from collections.abc import Callable, Coroutine
 from typing import Any
 
@@ -34,7 +35,8 @@ class PastActions:
     def start_seek(self, seek: Coroutine[Any, Any, None]) -> None:
         """Run a seek in the background, in place of any that is in progress."""
         self._state.prompt.notice = ""
-        self._app.run_worker(seek, group="travel", exclusive=True)
+        worker = self._app.run_worker(seek, group="travel", exclusive=True)
+        weakref.finalize(worker, seek.close)  # the next key may cancel it before it has begun
 
     def show_present(self) -> None:
         """Show the present, and end any seek in progress and any notice about the past."""
