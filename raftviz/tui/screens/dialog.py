@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from textual.app import App
 from textual.await_complete import AwaitComplete
+from textual.events import ScreenResume
 from textual.geometry import Region
 from textual.screen import ModalScreen
 
@@ -19,6 +20,12 @@ class Dialog(ModalScreen[None]):
         is_open = any(type(other) is type(self) and other.name == self.name for other in screens)
         if screens and not is_open:
             app.push_screen(self)
+
+    def on_screen_resume(self, event: ScreenResume) -> None:
+        """Keep the styles, which Textual has just applied to the new dialog's widgets."""
+        is_new = not self.stack_updates
+        if is_new:
+            event.refresh_styles = False
 
     def is_private(self, paths: PathGuard) -> bool:
         """Return whether the dialog may show a path, so that guests do not get it."""
