@@ -54,8 +54,7 @@ def test_the_install_needs_no_compiler(system, machine, python):
     assert ("typst==" in by_default) == (has_typst_wheel and python != "3.15")
     with_extras = resolved(platform, python, extras_for(system, machine))
     assert ("typst==" in with_extras) == has_typst_wheel
-    has_pycapnp = python != "3.15" and (system, machine) != WINDOWS_ON_ARM
-    assert ("pycapnp==" in with_extras) == has_pycapnp
+    assert ("pycapnp==" in by_default) == (python != "3.15")
 
 
 @pytest.mark.slow
