@@ -49,4 +49,5 @@ FRAMES: tuple[frames.Frame, ...] = (
     frames.Carried(NUMBER, SIZE),
     frames.Turn(TIME),
     frames.Resting(TIME),
+    frames.SetClock(TIME, TIME, TIME),
 )

@@ -429,7 +429,7 @@ class MessageLooks:
         ``rate`` is the speed of simulated time.
         """
         if not rate:  # each command in frozen time sets the viewers' clock back to the lab's
-            self.ended = [replace(ended, at=min(ended.at, now)) for ended in self.ended]
+            self.ended = [each if each.at <= now else replace(each, at=now) for each in self.ended]
         self.ended = self._still_visible(now, rate)
         self._update_rates(now)
 

@@ -139,7 +139,7 @@ class LogView:
     def load(self, state: ServerState) -> None:
         """Replace the log by a reported one, keeping the known entries that precede it."""
         before, term = Index(state.first_index - 1), state.snapshot_term
-        self.start_after(before, term, self.prefix_through(before, term))
+        self.start_after(before, term, self.prefix_through(before, term) if before else None)
         self.entries = [
             *state.entries[:-ENTRY_CACHE_SIZE],
             *map(shared, state.entries[-ENTRY_CACHE_SIZE:]),
