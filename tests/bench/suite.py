@@ -2,8 +2,6 @@
 
     python -m tests.bench.suite CHECKOUT
 
-Only the tests that both checkouts have are run.
-
 Each suite runs with its checkout's ``.venv`` in a new clone, so compiling counts as it does for a
 new user. The time includes every process that the tests start, also those that they orphan. Both
 run at the same time, because the speed of a shared host drifts by a quarter within minutes.
@@ -44,15 +42,9 @@ def pytest_of(checkout: Path) -> Path:
     return checkout.resolve() / ".venv/bin/pytest"
 
 
-def usual_tests(checkout: Path) -> set[str]:
-    command = [pytest_of(checkout), "-q", "--collect-only"]
-    lines = subprocess.check_output(command, cwd=checkout, text=True).splitlines()
-    return {line for line in lines if "::" in line}
-
-
-def suite_cpu_seconds(checkout: Path, left_out: set[str]) -> float:
-    """Run the usual suite of a checkout's last commit."""
-    command = [pytest_of(checkout), "-q", "-n", "4", *(f"--deselect={test}" for test in left_out)]
+def suite_cpu_seconds(checkout: Path) -> float:
+    """Run the whole usual suite of a checkout's last commit."""
+    command = [pytest_of(checkout), "-q", "-n", "4"]
     with tempfile.TemporaryDirectory(prefix="bench-") as clone:
         subprocess.run(["git", "clone", "--quiet", checkout, clone], check=True)
         before = children_cpu_seconds()
@@ -70,10 +62,8 @@ def main() -> None:
     if not (checkout / ".venv").is_dir():
         parser.error(f"{checkout} has no .venv with the extra dev")
     print(describe(), flush=True)
-    our_tests, their_tests = usual_tests(ROOT), usual_tests(checkout)
-    unshared = [our_tests - their_tests, their_tests - our_tests]
     with ProcessPoolExecutor(max_workers=2, initializer=adopt_orphans) as pool:
-        ours, theirs = pool.map(suite_cpu_seconds, [ROOT, checkout], unshared)
+        ours, theirs = pool.map(suite_cpu_seconds, [ROOT, checkout])
     print(f"{ours:.0f} s against {theirs:.0f} s, {ours / theirs:.2f} times")
 
 
