@@ -79,6 +79,6 @@ def _refuse_violations(source: Source, steps: Iterable[Step]) -> None:
 
 def _reads_violations(condition: str) -> bool:
     try:
-        return VIOLATIONS in condition.lower() and VIOLATIONS in Condition(condition).variables
+        return VIOLATIONS in condition.lower() and Condition(condition).reads(VIOLATIONS)
     except ConditionError:  # the lab refuses its command
         return False

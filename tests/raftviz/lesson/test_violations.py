@@ -15,7 +15,15 @@ task = "Make S1 and S2 time out, and resume time."
 solution = ["timeout 1 2", "thaw"]"""
 
 
-@pytest.mark.parametrize("keys", [TWO_LEADERS, 'scene = ["step until Violations != []"]'])
+@pytest.mark.parametrize(
+    "keys",
+    [
+        TWO_LEADERS,
+        TWO_LEADERS.replace("in violations", "in start.violations"),
+        'scene = ["step until Violations != []"]',
+    ],
+    ids=["goal", "start", "scene"],
+)
 def test_an_earlier_format_lacks_the_variable(keys):
     assert lesson_of(keys=keys, front="format = 10").steps
     with pytest.raises(LessonError, match="`violations` needs lesson format 10"):
