@@ -71,6 +71,7 @@ class Site:
 def site(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    monkeypatch.setattr("raftviz.web.incremental.cache.program_digest", lambda _: "unchanged")
     COURSE.mkdir()
     return Site(tmp_path / "program", monkeypatch)
 
