@@ -106,6 +106,12 @@ def _plain_cache(_size):
     return {}
 
 
+def speed_up_caches(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Patch only Textual's caches, for an app that must draw and keep time as usual."""
+    monkeypatch.setattr(strip, "FIFOCache", _plain_cache)
+    monkeypatch.setattr(Stylesheet, "_parse_rules", _parsed_once)
+
+
 def speed_up(monkeypatch: pytest.MonkeyPatch) -> None:
     """Patch Textual until ``monkeypatch`` is undone."""
     monkeypatch.setattr(Compositor, "render_update", _only_if_seen)
@@ -115,8 +121,7 @@ def speed_up(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(MessagePump, "call_later", _only_if_busy)
     monkeypatch.setattr(screen, "UPDATE_PERIOD", NEVER)
     monkeypatch.setattr(asyncio.BaseEventLoop, "run_in_executor", _noted)
-    monkeypatch.setattr(strip, "FIFOCache", _plain_cache)
-    monkeypatch.setattr(Stylesheet, "_parse_rules", _parsed_once)
+    speed_up_caches(monkeypatch)
 
 
 @pytest.fixture(autouse=True)
