@@ -15,6 +15,7 @@ from tests.raftviz.presenter.test_core_path_pictures import (
     open_step,
     studying,
 )
+from tests.raftviz.tui.harness import show
 from tests.support.cases import each_once, slow
 
 SCREENS = {"page": PHONE, "guest": (120, 30)}
@@ -78,7 +79,8 @@ def disputed_ends(state):
 @pytest.mark.parametrize("screen", ["guest", "page"])
 async def test_a_question_about_five_logs_shows_every_entry(screen):
     async with studying("quiz", SCREENS[screen]) as student:
-        await open_step(student, "on-a-majority")
+        assert student.run.step.id == "on-a-majority"
+        await show(student.pilot)
         logs = Phone(student).picture(LOGS)
         for server in student.app.state.view.servers.values():
             row = next(line for line in logs.splitlines() if f"S{server.id}" in line[:5])

@@ -54,7 +54,7 @@ def test_a_result_has_the_marks_that_its_step_lists(tab, case):
     lacking = {}
     for index, step in enumerate(lesson.load(name).steps):
         if marks := cited_marks(step):
-            tab.go_to(index)
+            tab.reach(index)
             tab.act("answer", "A")
             tab.show_result()
             if missing := [mark for mark in marks if not re.search(PATTERNS[mark], tab.screen)]:

@@ -115,8 +115,9 @@ class Reader:
         self.press(next(button for button in self.buttons("steps") if button.argument == name))
 
     def open_task(self, index):
-        """Set a step's scene, and answer its question."""
-        self._recorder.call(lambda: self.navigator.open_step(index))
+        """Go to a step, unless it is open, and answer its question."""
+        if index != self.navigator.step_index:
+            self._recorder.call(lambda: self.navigator.open_step(index))
         self.until(lambda: self.navigator.run.ready and not self.state.lesson.is_setting_up)
         self.act("answer", "A")
 

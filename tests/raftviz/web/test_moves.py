@@ -1,6 +1,7 @@
 """A phone finds every move of every built-in task, and is offered none that a challenge forbids."""
 
 import re
+from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
@@ -34,6 +35,14 @@ def _folder_for_hand_ins(tmp_path, monkeypatch):
 
 def index_of(challenge):
     return [step.id for step in CHALLENGES].index(challenge)
+
+
+@contextmanager
+def challenge_of(name, home):
+    """Yield a reader whose page has opened at a challenge's task."""
+    with reader_of(f"?lesson=challenges&step={name}", home) as reader:
+        reader.open_task(index_of(name))
+        yield reader
 
 
 def menus_of(reader):
@@ -159,8 +168,7 @@ def test_no_menu_offers_a_move_that_a_challenge_forbids(link, tmp_path):
 
 
 def test_two_survivors_offers_remove_and_not_restart(tmp_path):
-    with reader_of("?lesson=challenges", tmp_path) as reader:
-        reader.open_task(index_of("two-survivors"))
+    with challenge_of("two-survivors", tmp_path) as reader:
         keys = {button.argument: button for button in reader.buttons("keys")}
         assert "restart" not in keys
         reader.press(keys["moves"])
@@ -174,8 +182,7 @@ def test_two_survivors_offers_remove_and_not_restart(tmp_path):
 
 
 def test_a_stall_offers_no_remedy_that_the_challenge_forbids(tmp_path):
-    with reader_of("?lesson=challenges", tmp_path) as reader:
-        reader.open_task(index_of("two-survivors"))
+    with challenge_of("two-survivors", tmp_path) as reader:
         reader.act("run", "kill 1")
         reader.act("run", "rate 1")
         reader.until(lambda: reader.state.stall and reader.state.stall.remedies)
@@ -236,8 +243,7 @@ def test_no_narrative_names_a_key_of_the_keyboard(name):
 
 
 def test_a_partition_is_previewed_on_the_cluster_in_a_step_about_the_logs(tmp_path):
-    with reader_of("?lesson=challenges", tmp_path) as reader:
-        reader.open_task(index_of("five-copies"))
+    with challenge_of("five-copies", tmp_path) as reader:
         panels = reader.explorer.panels
         before = dict(panels.arrangement.regions)
         assert LOGS in before

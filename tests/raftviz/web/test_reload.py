@@ -126,6 +126,11 @@ class Tab:
         self._recorder.call(lambda: self.guide.open_step(index))
         self.settle()
 
+    def reach(self, index):
+        """Go to a step, unless it is open."""
+        if index != self.guide.step_index:
+            self.go_to(index)
+
     def type_solution(self, lines):
         """Give the first commands of the step's solution by hand."""
         self._is_disturbed = True
@@ -139,7 +144,7 @@ class Tab:
 
     def finish(self):
         """Answer the last question with A, and go on to the ending."""
-        self.go_to(len(self.guide.lesson.steps) - 1)
+        self.reach(len(self.guide.lesson.steps) - 1)
         self.act("answer", "A")
         for _ in range(8):
             if self.guide.is_finished:
