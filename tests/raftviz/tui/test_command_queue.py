@@ -51,7 +51,7 @@ async def answer_to(pilot, *texts):
 @pytest.mark.parametrize("change", ["put y 7", "timeout 3", "add 6", "load 5/s", "snapshot 1"])
 async def test_undo_takes_back_the_command_just_before_it(change):
     async with explorer_with_new_labs() as (pilot, _):
-        await command(pilot, "timeout 1\nadvance 1s\npartition 4 5")
+        await command(pilot, "timeout 1\nadvance 100ms\npartition 4 5")
         assert (await answer_to(pilot, change, "undo")).startswith(f"undid {change},")
 
 

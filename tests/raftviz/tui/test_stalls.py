@@ -37,7 +37,7 @@ async def test_a_stall_is_explained_until_its_remedy_ends_it():
         assert all(remedy.text in dialog for remedy in state.stall.remedies)
         await pilot.press("enter")
         await until(pilot, lambda: state.prompt.last_command and state.prompt.last_command.answer)
-        await command(pilot, "advance 3s")
+        await command(pilot, "advance 1s")
         assert state.view.leader
         assert "stalled" not in text_of(pilot)
 

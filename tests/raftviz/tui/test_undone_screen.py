@@ -20,6 +20,16 @@ OF_THE_HISTORY = "feed end", "diagram", "why"
 PAUSES_MS = 5, 15, 50, 300, 700
 
 
+@pytest.fixture
+def screen():
+    """The screen of three servers, which have just elected a leader."""
+    with screen_of(1, servers=3) as opened:
+        opened.give("timeout 1")
+        opened.give("advance 100ms")
+        assert opened.state.view.leader
+        yield opened
+
+
 def random_request(random):
     server, number = random.randint(1, 5), random.randint(1, 9)
     return random.choice(
@@ -148,23 +158,21 @@ def test_undo_takes_an_event_out_of_the_caption_of_its_instant():
         assert_same(before, screen.panels())
 
 
-def test_undo_folds_only_the_events_since_the_change(monkeypatch):
-    with screen_of(1) as screen:
-        screen.give("advance 1s")
-        screen.give("kill leader")
-        folded = []
-        apply = Moment._apply
+def test_undo_folds_only_the_events_since_the_change(screen, monkeypatch):
+    screen.give("kill leader")
+    folded = []
+    apply = Moment._apply
 
-        def note(moment, event, shown_at):
-            folded.append(event)
-            apply(moment, event, shown_at)
+    def note(moment, event, shown_at):
+        folded.append(event)
+        apply(moment, event, shown_at)
 
-        monkeypatch.setattr(Moment, "_apply", note)
-        view = screen.state.live.view
-        answer = screen.give("undo")
-        assert {event.sequence for event in folded} == {answer.sequence}
-        assert screen.state.live.view is view  # a lesson holds it
-        assert view.journal.wins
+    monkeypatch.setattr(Moment, "_apply", note)
+    view = screen.state.live.view
+    answer = screen.give("undo")
+    assert {event.sequence for event in folded} == {answer.sequence}
+    assert screen.state.live.view is view  # a lesson holds it
+    assert view.journal.wins
 
 
 def test_undo_names_the_processes_of_the_new_servers():
@@ -191,41 +199,37 @@ async def test_lab_process_says_how_far_a_fork_repeats_the_run(start_lab):
     assert last <= repetition.last < forked.sequence
 
 
-def test_what_if_shows_the_history_of_the_changed_run():
-    with screen_of(1) as screen:
-        for command in "advance 600ms", "put x 1", "advance 50ms", "put y 2", "advance 50ms":
-            screen.give(command)
-        screen.wait_for(screen.explorer.travel.lab.command("fork now without put x 1"))
-        screen.give("status")
-        assert [operation.key for operation in screen.state.view.operations] == [b"y"]
-        texts = [line.text for line in screen.state.live.history.notable]
-        assert any("wins term" in text for text in texts)
-        assert not any("x=1" in text for text in texts)
+def test_what_if_shows_the_history_of_the_changed_run(screen):
+    for command in "put x 1", "advance 50ms", "put y 2", "advance 50ms":
+        screen.give(command)
+    screen.wait_for(screen.explorer.travel.lab.command("fork now without put x 1"))
+    screen.give("status")
+    assert [operation.key for operation in screen.state.view.operations] == [b"y"]
+    texts = [line.text for line in screen.state.live.history.notable]
+    assert any("wins term" in text for text in texts)
+    assert not any("x=1" in text for text in texts)
 
 
-def test_history_after_two_undos_leads_to_the_events_of_the_current_run():
-    with screen_of(1) as screen:
-        for command in "advance 600ms", "put x 1", "advance 50ms", "put y 2":
-            screen.give(command)
-        screen.give("undo")
-        screen.give("undo")
-        live = screen.state.live
-        (win,) = live.view.journal.wins
-        *_, mark = (mark for mark in screen.explorer.travel.marks if mark.kind is MarkKind.LEADER)
-        assert live.current_number(win.event.sequence) == mark.event > win.event.sequence
+def test_history_after_two_undos_leads_to_the_events_of_the_current_run(screen):
+    for command in "put x 1", "advance 50ms", "put y 2":
+        screen.give(command)
+    screen.give("undo")
+    screen.give("undo")
+    live = screen.state.live
+    (win,) = live.view.journal.wins
+    *_, mark = (mark for mark in screen.explorer.travel.marks if mark.kind is MarkKind.LEADER)
+    assert live.current_number(win.event.sequence) == mark.event > win.event.sequence
 
 
-def test_undo_in_running_time_adds_no_line_to_the_events():
-    with screen_of(1) as screen:
-        screen.give("advance 600ms")
-        screen.give("rate 0.1")
-        before = [line.text for line in screen.state.live.history.notable]
-        for change in "delay 1 60ms", "delay 2 60ms":
-            screen.give(change)
-        screen.give("undo")
-        screen.give("undo")
-        assert screen.state.view.clock.rate == 0.1
-        assert [line.text for line in screen.state.live.history.notable] == before
+def test_undo_in_running_time_adds_no_line_to_the_events(screen):
+    screen.give("rate 0.1")
+    before = [line.text for line in screen.state.live.history.notable]
+    for change in "delay 1 60ms", "delay 2 60ms":
+        screen.give(change)
+    screen.give("undo")
+    screen.give("undo")
+    assert screen.state.view.clock.rate == 0.1
+    assert [line.text for line in screen.state.live.history.notable] == before
 
 
 def test_saved_moment_is_not_changed_by_later_events():

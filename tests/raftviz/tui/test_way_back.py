@@ -29,7 +29,7 @@ def dead(pilot):
 
 async def test_undo_takes_back_the_changes_of_one_instant_singly():
     async with explorer_with_new_labs() as (pilot, labs):
-        for text in ("advance 1s", "kill 1", "kill 2", "restart 1", "heal"):
+        for text in ("step until leader != 0", "kill 1", "kill 2", "restart 1", "heal"):
             await command(pilot, text)
         assert not (await labs[0].command("kill 2")).ok
         for text, left in (("restart 1", [1, 2]), ("kill 2", [1]), ("kill 1", [])):

@@ -109,11 +109,11 @@ def assert_same(expected, actual, names=PANELS):
 
 
 @contextmanager
-def screen_of(seed):
+def screen_of(seed, servers=5):
     """Yield the screen of a new cluster in frozen time."""
     lab = EmbeddedLab()
     with frame_recorder(0.05) as recorder:
-        starting = lab.start(LabOptions(seed=seed, rate=0, in_process=True))
+        starting = lab.start(LabOptions(servers, seed=seed, rate=0, in_process=True))
         explorer = Explorer(starting, pace=FrameRate(cost=lambda: 0.0))
         recorder.open(explorer, TERMINAL)
         explorer.state.animation.enabled = explorer.state.animation.animates_steps = False
