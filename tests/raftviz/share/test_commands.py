@@ -11,7 +11,6 @@ from websockets.exceptions import ConnectionClosed
 
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
-from raftviz.lesson import load
 from raftviz.model.active_faults import active_faults
 from raftviz.share import commands, tls
 from raftviz.share.endpoint import ShareError, listen
@@ -109,7 +108,9 @@ async def test_a_command_is_refused_until_a_concealed_fault_is_shown(path, monke
     monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
     for name in REQUIRED:
         (tmp_path / name).touch()
-    async with student_of(load("debugging"), (120, 30), in_class=True) as teacher:
+    step = replace(STEP, question=None, conceal=True, scene=("freeze", "cut 1 3"))
+    lesson = replace(LESSON, servers=3, steps=(step,))
+    async with student_of(lesson, (120, 30), in_class=True) as teacher:
         state = teacher.app.state
         room = await teacher.app.sharing.start("127.0.0.1", str(tmp_path), tls="")
         teacher.app.sharing.allow_commands(on=True)
@@ -123,6 +124,7 @@ async def test_a_command_is_refused_until_a_concealed_fault_is_shown(path, monke
                 assert "until the task is done" in await answer_to(teacher, line, text)
             assert active_faults(state.live.view) == faults
             await teacher.have_shown()
+            assert state.live.view.servers[1].process.alive
             await answer_to(teacher, line, "kill 1")
             assert not state.live.view.servers[1].process.alive
 
