@@ -73,7 +73,9 @@ class Eavesdropper:
         mark = f"mark {next(self._marks)}."
         for connection in sharing.server.screen_audience:
             await connection.send(json.dumps(mark))
-        await self.until(lambda: mark in self.heard)
+        async with asyncio.timeout(DEADLINE):
+            while mark not in self.heard:
+                self._take(await self._line.recv())
         assert SECRET not in self.heard, self.guest.text
 
 
