@@ -62,8 +62,9 @@ def own_cells(app: Explorer) -> dict[tuple[int, int], Cell]:
     for y, strip in enumerate(app.screen._compositor.render_strips()):
         x = 0
         for text, style, _ in strip:
+            look = look_of(style or Style(), system)
             for grapheme in graphemes(text):
-                cells[y, x] = cell_of(grapheme, look_of(style or Style(), system))
+                cells[y, x] = cell_of(grapheme, look)
                 x += cell_len(grapheme)
     return cells
 
