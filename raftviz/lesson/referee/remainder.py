@@ -99,16 +99,15 @@ def _counterpart(
 
     They ``may_differ`` where the task leaves a choice, such as the value to write.
     """
-    alike = [
-        (index, candidate)
-        for index, candidates in wanted.items()
-        for candidate in sorted(candidates, key=str)
-        if type(candidate) is type(effect)
-    ]
-    for index, candidate in alike:
-        if candidate == effect:
-            return index, candidate
-    return alike[0] if alike and may_differ and not is_on_link(effect) else None
+    for index, candidates in wanted.items():
+        if effect in candidates:
+            return index, effect
+    if not may_differ or is_on_link(effect):
+        return None
+    for index, candidates in wanted.items():
+        if alike := [candidate for candidate in candidates if type(candidate) is type(effect)]:
+            return index, min(alike, key=str)
+    return None
 
 
 def _rest_of(command: Command, lacking: frozenset[Effect] | None) -> list[Command]:
