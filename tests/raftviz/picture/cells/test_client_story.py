@@ -61,13 +61,14 @@ async def test_a_redirect_has_its_own_hollow_head_at_the_client():
     assert set(redirect.cells).isdisjoint(request.cells)
 
 
-@pytest.mark.parametrize("size", [SMALL, MIDDLE, LARGE])
 @pytest.mark.parametrize("commands", ["put x 1 @2", "kill 4; put x 1 via 2", "put x 1 via 1"])
-async def test_no_refusal_looks_like_an_answer(commands, size):
-    drawing = Picture(await state_after(commands), Size(*size))
-    replies = [route for wire, route in drawing.traffic.client_wires if wire.is_reply]
-    assert replies
-    assert all(drawing.sign(*route.cells[-1]) in "◁▷△▽" for route in replies), str(drawing)
+async def test_no_refusal_looks_like_an_answer(commands):
+    state = await state_after(commands)
+    for size in SMALL, MIDDLE, LARGE:
+        drawing = Picture(state, Size(*size))
+        replies = [route for wire, route in drawing.traffic.client_wires if wire.is_reply]
+        assert replies, str(drawing)
+        assert all(drawing.sign(*route.cells[-1]) in "◁▷△▽" for route in replies), str(drawing)
 
 
 @pytest.mark.parametrize("commands", ["cut 4 -> client", f"{LOST_REPLY}; kill 4; advance 10ms"])
@@ -86,10 +87,11 @@ async def test_the_box_names_the_server_in_its_request_or_else_in_its_title():
     assert "get x stale" in text
 
 
-async def test_a_lost_reply_and_a_lost_request_look_alike_in_the_box():
+async def test_a_lost_reply_and_a_lost_request_look_alike_in_the_box(monkeypatch):
+    monkeypatch.setattr("raftviz.lab.cluster.operations.OPERATION_SECONDS", 0.2)
     boxes = []
     for cut in "cut 4 -> client", "cut client -> 4":
-        drawing = Picture(await state_after(f"{cut}; put x 1 @4; advance 5010ms"), Size(*MIDDLE))
+        drawing = Picture(await state_after(f"{cut}; put x 1 @4; advance 210ms"), Size(*MIDDLE))
         (client,) = drawing.clients
         x, right = client.region.x, client.region.right
         boxes.append([drawing.canvas.read(y, x, right) for y in client.region.line_range])
@@ -201,9 +203,9 @@ async def test_an_overwritten_write_has_its_reason_on_the_wire_and_fails_in_the_
 
 
 async def test_a_write_that_reaches_a_deposed_leader_too_late_was_not_overwritten():
-    late_write = "delay client 4 2s; put y 1 @4"
+    late_write = "delay client 4 800ms; put y 1 @4"
     commands = f"isolate 4; put x 1 @4; advance 1ms; {late_write}; {NEW_LEADER_WRITES}"
-    state = await state_after(f"{commands}; heal 3 4; advance 4s")
+    state = await state_after(f"{commands}; heal 3 4; advance 1s")
     early, late, _ = state.view.operations
     assert early.overwritten
     assert late.outcome is Outcome.FAILED

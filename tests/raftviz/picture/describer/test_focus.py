@@ -1,6 +1,7 @@
 """A figure shows what is abnormal, what is news and what is marked, and nothing that is hidden."""
 
 from dataclasses import replace
+from functools import cache
 
 import pytest
 
@@ -25,9 +26,14 @@ LEASE = "begin check-quorum", *ELECT
 JOIN = "begin servers 3", *ELECT, "add 4 as learner", "step until s4.applied == 2", "promote 4"
 
 
+@cache
+def events_of(*commands):
+    return tuple(run_of(SEED, commands))
+
+
 def figure(*commands, marks=None, hidden=(), subject="", is_news=False, **presentation):
     """Return the diagram after some commands, which set its scene unless they are news."""
-    events = run_of(SEED, commands)
+    events = events_of(*commands)
     state = ScreenState()
     state.fold(events, events[-1].monotonic_time)
     present(state, hidden=frozenset(hidden), subject=resolve_subject(subject, None))
@@ -98,7 +104,7 @@ def test_what_is_abnormal_needs_no_mark(commands, words):
 
 
 def test_a_log_that_ends_before_the_shown_indexes_does_not_look_empty():
-    behind = figure(*ELECT, "kill 2", "load 200/s", "advance 500ms").servers[2]
+    behind = figure(*ELECT, "kill 2", "load 200/s", "advance 100ms").servers[2]
     assert list(behind.log.entries) == [1]
     assert [note.text for note in behind.notes] == ["log ends at 1"]
 
@@ -224,7 +230,7 @@ def test_no_mark_shows_a_hidden_part(part, commands, word):
 
 def with_guess(guess):
     """Return the diagram of an idle cluster, after a guess about S1."""
-    events = run_of(SEED, ["freeze"])
+    events = events_of("freeze")
     last = events[-1]
     guessed = replace(last, sequence=last.sequence + 1, source=1, what=guess)
     state = ScreenState()

@@ -2,7 +2,7 @@
 
 import re
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, lru_cache
 from itertools import combinations
 from pathlib import Path
 from unicodedata import east_asian_width
@@ -104,9 +104,15 @@ def walk(element, x=0.0, y=0.0):
         yield from walk(child, x, y)
 
 
+@lru_cache(maxsize=1)
+def all_parts(svg):
+    """Return the page, and then its parts from back to front."""
+    return tuple(walk(ElementTree.fromstring(svg)))
+
+
 def parts(svg, tag):
     """Return the parts with a tag, from back to front."""
-    return [part for part in walk(ElementTree.fromstring(svg)) if part.tag == tag]
+    return [part for part in all_parts(svg) if part.tag == tag]
 
 
 def text(svg, words):
@@ -123,7 +129,7 @@ def words(svg):
 
 def flaws(svg):
     """Return each text that overlaps another or a box's edge, and all that leaves the figure."""
-    page, *drawn = walk(ElementTree.fromstring(svg))
+    page, *drawn = all_parts(svg)
     texts = [part for part in drawn if part.tag == "text"]
     found = [f"{part.tag} '{part.text}' is cut off" for part in drawn if not page.contains(part)]
     found += [f"'{a.text}' overlaps '{b.text}'" for a, b in combinations(texts, 2) if a.overlaps(b)]

@@ -60,18 +60,18 @@ def test_three_newest_indexes_are_in_view_with_the_states(size, situation):
         assert re.search(r"z=1 on S1\s.*empty on S2–5|some states lag", text_of(canvas), re.S)
 
 
-@pytest.mark.parametrize(("size", "count"), [((180, 50), 6), ((120, 30), 3), ((80, 24), 3)])
-async def test_commands_are_whole_after_six_writes_and_a_failover(size, count):
+async def test_commands_are_whole_after_six_writes_and_a_failover():
     before, after = ["x 1", "y 2"], ["x 3", "colour blue", "y 5", "x 6"]
     puts = ["; ".join(f"put {pair}" for pair in pairs) for pairs in (before, after)]
     script = f"timeout 1; wait settled; {puts[0]}; kill 1; wait leader > 1; {puts[1]}; wait 100ms"
     events, now = await record(Run(script), frames=0)
     state = ScreenState()
     state.fold(events, now)
-    table, canvas = on_screen(state, size)
-    commands = [command_of(table, canvas, 2, column.log_index) for column in table.columns]
     writes = [pair.replace(" ", "=") for pair in before + after]
-    assert [command for command in commands if command][-count:] == writes[-count:]
+    for size, count in ((180, 50), 6), ((120, 30), 3), ((80, 24), 3):
+        table, canvas = on_screen(state, size)
+        commands = [command_of(table, canvas, 2, column.log_index) for column in table.columns]
+        assert [command for command in commands if command][-count:] == writes[-count:], size
 
 
 def test_state_machine_is_drawn_in_a_panel_without_room_for_it():
