@@ -17,6 +17,7 @@ LATE_MAJORITY = (
     "delay followers -> leader 700ms; put y 2; advance 12ms; delay leader -> followers 2s"
 )
 """The leader commits with replies that arrive after the election of its successor."""
+UNTIL_REPLY = 'step until last.outcome != "pending"'
 SEATS = {"in_process": False, "machine": Trusted(f"{ROOT / 'examples' / 'seats.py'}:Seats")}
 
 
@@ -45,7 +46,7 @@ async def events_until_reply(commands, **options):
     events = []
 
     async def main(lab):
-        for command in ("advance 600ms", *commands.split("; "), "advance 3s"):
+        for command in ("advance 600ms", *commands.split("; "), UNTIL_REPLY):
             answer = await lab.command(command)
             assert answer.ok, answer.text
         while not events or events[-1].sequence < answer.sequence:

@@ -169,7 +169,7 @@ def test_hidden_parts_leave_no_word():
         (["put x 1"], {"hidden": [ScreenPart.REASONS]}, Fallback.HIDDEN),
         (["put x 1"], {"hidden": [ScreenPart.FAULTS]}, Fallback.HIDDEN),
         (["kill 2", "advance 100ms"], {}, Fallback.NO_MESSAGES),
-        (["cut all all", "advance 2s"], {}, Fallback.TOO_LONG),
+        (["cut all all", "advance 1s"], {}, Fallback.TOO_LONG),
         (["timeout 1"], {"scene": ["begin servers 9", "freeze"]}, Fallback.TOO_WIDE),
     ],
 )

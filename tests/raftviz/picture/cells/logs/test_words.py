@@ -80,14 +80,14 @@ def test_no_effect_is_claimed_if_the_previous_configuration_is_unknown():
     "commands",
     [
         ["fork now with check-quorum"],
-        ["members 6", "advance 1s", *(f"remove {founder}" for founder in range(1, 6))],
+        ["members 6", "advance 200ms", *(f"remove {founder}" for founder in range(1, 6))],
     ],
     ids=["a fork", "the removal of all founders"],
 )
 async def test_the_first_configuration_keeps_its_label_after(commands):
     state = ScreenState()
     added = "timeout 1", "advance 100ms", "add 6", "advance 300ms"
-    async with played(1, [*added, *commands, "advance 1s"], pre_vote=True) as (_, events):
+    async with played(1, [*added, *commands, "advance 100ms"], pre_vote=True) as (_, events):
         state.fold(events, 0.0)
     entry = state.view.servers[6].log.entry(2)
     assert EntryLabels(state.view, subject={2}).of(2, entry) == "learner S6"
