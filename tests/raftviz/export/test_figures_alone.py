@@ -18,6 +18,13 @@ __all__ = ["script"]
 
 MAX_MARGIN = 8
 """The most blank units beside a figure: its margin, and the space above and below a letter."""
+ONE_SERVER = """\
+#!raftviz run --servers 1
+# @scene Up
+freeze
+# @scene Down
+kill 1
+"""
 TWO_STEPS = "lesson:elections --scene 1,10"
 """The first step has a ring, and the other has rows."""
 
@@ -81,7 +88,8 @@ def test_a_recording_gives_a_figure_for_each_milestone_or_for_one_moment(tmp_pat
     assert written("one*") == [Path("one.svg")]
 
 
-def test_only_unchanged_figures_are_replaced():
+def test_only_unchanged_figures_are_replaced(script):
+    script.write_text(ONE_SERVER)
     command = "a.txt --to figure --output a.svg"
     export(command)
     export(command)

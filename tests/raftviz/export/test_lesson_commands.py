@@ -44,10 +44,12 @@ solution = {solution}
 
 Watch the cluster.
 """
-NEW_CLUSTER = "begin", "timeout 1", "wait settled", "freeze"
+ELECTION = "timeout 1", "wait settled", "freeze"
 IN_FLIGHT = "AppendEntries 2 -> 3"
 MESSAGE_NUMBER = re.compile(r"#12$")
 """How the examples name a message. ``IN_FLIGHT`` replaces it, because numbers vary."""
+LATE_MOMENT, EARLY_MOMENT = "1.5s", "400ms"
+"""A moment that the examples name, and one in its place that takes less simulating."""
 SEND = "timeout 2", "step until leader == 2", "put x 1"
 """Leaves the message ``IN_FLIGHT`` in flight."""
 PREPARATIONS = {
@@ -65,7 +67,7 @@ PREPARATIONS = {
     "chaos off": ["chaos on"],
     "step event": ["timeout 2"],
     "fork off": None,  # a solution waits for its fork
-    "fork": ["advance 2s"],
+    "fork": [f"advance {EARLY_MOMENT}"],
 }
 """What must precede a command, by its first words. None means that no solution can make it work."""
 COMMANDS_IN_STEP = 14
@@ -75,9 +77,13 @@ def preparation_of(text):
     return next((lines for start, lines in PREPARATIONS.items() if text.startswith(start)), [])
 
 
+def adapted(example):
+    return MESSAGE_NUMBER.sub(IN_FLIGHT, example).replace(LATE_MOMENT, EARLY_MOMENT)
+
+
 def forms_of(spec):
     """Yield the examples of a command, and then each with another of its words at the end."""
-    examples = [MESSAGE_NUMBER.sub(IN_FLIGHT, example) for example in spec.examples]
+    examples = [adapted(example) for example in spec.examples]
     yield from examples
     for example in examples:
         for word in spec.words:
@@ -112,16 +118,18 @@ def spares_cluster(text):
     """Return whether the next command can use the same cluster, which saves much of the time."""
     command = parse(text)
     leaves_servers_alone = isinstance(command, NetworkCommand | ClientCommand)
-    return leaves_servers_alone or command.traits.purpose is Purpose.PACE
+    return leaves_servers_alone or command.traits.purpose in (Purpose.PACE, Purpose.INSPECT)
 
 
 def step_with(commands, number):
     solution = []
     for text in commands:
         preparation = preparation_of(text)
-        if preparation or not solution or not spares_cluster(solution[-1]):
-            solution += [*NEW_CLUSTER, *preparation]
-        solution += ["freeze", text]
+        if not solution:  # a step begins with a new cluster
+            solution += ELECTION
+        elif preparation or not spares_cluster(solution[-1]):
+            solution += ["begin", *ELECTION]
+        solution += [*preparation, "freeze", text]
     return STEP.format(number=number, solution=json.dumps(solution))
 
 

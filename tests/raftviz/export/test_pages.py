@@ -118,7 +118,7 @@ def svg_of(shot):
     ids=["figure 7", "empty log", "later index"],
 )
 def test_each_page_of_a_repair_draws_its_caption(deck, logs):
-    repairs = [shot for shot in deck(logs) if shot.title.startswith("Repair")]
+    repairs = deck(logs, "--scene", "repairs")
     assert repairs
     assert all(before != after for before, after in pairwise(map(svg_of, repairs)))
     for shot in repairs:

@@ -105,7 +105,7 @@ def test_the_caption_of_an_action_is_about_that_action(shots, commands, caption)
 @pytest.mark.parametrize(
     ("commands", "title", "outcome"),
     [
-        (["remove 2", "advance 1s"], "S2 is removed", "S2 has left the cluster"),
+        (["remove 2", "advance 200ms"], "S2 is removed", "S2 has left the cluster"),
         (["thaw", "remove 2", "wait 100ms"], "S2 is removed", "S2 has left the cluster"),
         (["add 6", "advance 1s"], "S4 commits C_new", "S6 is a voter now."),
         (["kill 1 2 3", "add 6", "advance 5100ms"], "S4 cannot commit", "not known whether S6"),
