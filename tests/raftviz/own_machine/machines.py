@@ -1,11 +1,11 @@
 """State machines as users write them. A comment names the line that an error must name."""
 
+import ctypes
 import itertools
 import json
 import os
 import pickle
 import random
-import re
 import sqlite3
 import sys
 import threading
@@ -400,9 +400,11 @@ class Endless(Words):
         while True: pass  # apply is endless  # fmt: skip  # noqa: E701
 
 
-class Backtracks(Words):
+class StaysInC(Words):
+    """Keeps the interpreter's lock, as a regular expression does while it backtracks."""
+
     def apply(self, index, command):
-        return re.match(rb"(a+)+$", command * 99 + b"!")  # apply stays in C
+        ctypes.PyDLL(None).pause()  # apply stays in C
 
 
 class Exits(Words):

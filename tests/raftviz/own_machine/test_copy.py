@@ -11,7 +11,7 @@ from tests.raftviz.own_machine.test_cluster import run
 from tests.raftviz.own_machine.test_projects import create
 from tests.support.deadline import DEADLINE
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.usefixtures("forked_machines")]
 
 MACHINE = """
 import logging.config, os, sqlite3, sys

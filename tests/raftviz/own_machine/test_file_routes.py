@@ -8,7 +8,7 @@ import pytest
 from tests.raftviz.own_machine.test_cluster import run
 from tests.raftviz.own_machine.test_projects import contents_of, create
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.usefixtures("forked_machines")]
 
 MACHINES = """
 import contextlib, io, os, pathlib, sqlite3, subprocess, tarfile

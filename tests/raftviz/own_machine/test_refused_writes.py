@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.raftviz.own_machine.test_cluster import run
+from tests.raftviz.own_machine.test_cluster import run, run_as_program
 from tests.raftviz.own_machine.test_projects import create
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.usefixtures("forked_machines")]
 
 REFUSED = [
     "open(FILE, 'w')",
@@ -108,7 +108,7 @@ def test_a_machine_changes_only_its_copy_and_temporary_files(tmp_path):
     with closing(sqlite3.connect(mine / "shop.db")) as database:
         database.execute("create table orders(seat)")
     before = statuses_in(mine)
-    result = run("tries.py:Tries", "propose a; wait 100ms", servers=1, cwd=project)
+    result = run_as_program("tries.py:Tries", "propose a; wait 100ms", servers=1, cwd=project)
     assert statuses_in(mine) == before
     for call in ALLOWED:
         assert f"{call} is allowed" in result.stdout

@@ -29,3 +29,7 @@ def test_a_text_is_read_and_written_back(typed, command):
 def test_a_text_is_required(typed):
     with pytest.raises(CommandError, match=r"a command|a query"):
         parse(typed)
+
+
+async def test_the_key_value_store_refuses_text(running_lab):
+    assert "start raftviz with --machine" in await running_lab.refused("propose A7 Ann")
