@@ -1,8 +1,9 @@
 """The wheel and the sdist have the files that they need. ``tests/portable`` runs the wheel."""
 
-import sys
 import tarfile
 import zipfile
+
+import pytest
 
 from raftviz import __version__, lesson
 from raftviz.environment.extras import has_typst
@@ -11,8 +12,13 @@ from tests.support.paths import ROOT
 from tests.support.pdf import use_only_fonts_in
 
 
-def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path, monkeypatch):
-    wheel = built_wheel(tmp_path)
+@pytest.fixture(scope="module")
+def wheel(tmp_path_factory):
+    """The wheel, beside the sdist from which it is built."""
+    return built_wheel(tmp_path_factory.mktemp("dist"))
+
+
+def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(wheel, tmp_path, monkeypatch):
     with zipfile.ZipFile(wheel) as archive:
         packed = set(archive.namelist())
     assert {f"raft/schemas/{p.name}" for p in ROOT.glob("schemas/*.capnp")} <= packed
@@ -45,9 +51,8 @@ def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(tmp_path, monk
         assert b"LiberationSans-Bold" in (elsewhere / "logs.pdf").read_bytes()
 
 
-def test_the_sdist_has_the_scripts_and_workflows_that_its_tests_read(tmp_path):
-    run(sys.executable, "-m", "hatchling", "build", "-t", "sdist", "-d", tmp_path, cwd=ROOT)
-    (sdist,) = tmp_path.glob("*.tar.gz")
+def test_the_sdist_has_the_scripts_and_workflows_that_its_tests_read(wheel):
+    (sdist,) = wheel.parent.glob("*.tar.gz")
     with tarfile.open(sdist) as archive:
         packed = {name.partition("/")[2] for name in archive.getnames()}
     assert {".ci/run", ".github/workflows/tests.yml"} <= packed
