@@ -19,13 +19,20 @@ SETTLE = "wait settled\nfreeze"
 @pytest.fixture
 async def lab(start_lab):
     lab = await start_lab(seed=7, delay_spread=SPREAD, rate=math.inf)
-    await lab.do(f"begin\n{SETTLE}")
+    await lab.do(f"begin\ntimeout 1\n{SETTLE}")
+    return lab
+
+
+@pytest.fixture
+async def young_lab(start_lab):
+    """A frozen lab whose first election has just begun."""
+    lab = await start_lab(seed=7, delay_spread=SPREAD, rate=0)
+    await lab.do("timeout 1\nadvance 5ms")
     return lab
 
 
 async def leaders_delays(lab):
     """Return the milliseconds that three rounds of messages take between leader and followers."""
-    await lab.do("advance 400ms")
     lab.events.clear()
     await lab.do("advance 150ms")
     delays = defaultdict(set)
@@ -122,15 +129,15 @@ async def test_a_slow_link_is_not_labelled_with_jitter(lab):
         ("fork now with delay-spread 1ms", 0.001),
     ],
 )
-async def test_the_spread_of_a_new_cluster(lab, command, spread):
-    await lab.do(command)
-    assert lab.view.settings.delay_spread == spread
-    assert {link.spread for link in lab.view.links.values()} == {spread}
+async def test_the_spread_of_a_new_cluster(young_lab, command, spread):
+    await young_lab.do(command)
+    assert young_lab.view.settings.delay_spread == spread
+    assert {link.spread for link in young_lab.view.links.values()} == {spread}
 
 
 @pytest.mark.parametrize("command", ["begin delay-spread 10ms", "fork now with delay-spread 10ms"])
-async def test_a_spread_as_long_as_the_delay_is_refused(lab, command):
-    reason = await lab.refused(command)
+async def test_a_spread_as_long_as_the_delay_is_refused(young_lab, command):
+    reason = await young_lab.refused(command)
     assert reason == "the delay spread must be shorter than the delay of 10 ms, not 10 ms"
 
 
