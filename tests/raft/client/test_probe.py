@@ -13,7 +13,7 @@ from tests.raft.server.slow_saves import delay_saves
 from tests.support.simulated_store import change, simulated_store
 
 TIMEOUT = 3.0
-HANG_SECONDS = 60.0
+HANG_SECONDS = 3 * TIMEOUT
 
 
 async def check(cluster):

@@ -121,9 +121,9 @@ class Hosts:
     def client(self, ports=ORIGINAL):
         return Raft({server: address(server, ports) for server in self.founders}, self.name, SECRET)
 
-    async def write(self, command, ports=ORIGINAL):
+    async def write(self, command, ports=ORIGINAL, timeout=GIVE_UP):
         async with self.client(ports) as client:
-            await client.propose(command, GIVE_UP)
+            await client.propose(command, timeout)
 
     async def read(self, ports=ORIGINAL):
         async with self.client(ports) as client:

@@ -22,7 +22,6 @@ from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.reading import read_directory
 from tests.raft.server.identity.hosts import (
     ELSEWHERE,
-    GIVE_UP,
     SECRET,
     SEVERAL_REDIALS,
     THREE,
@@ -188,9 +187,9 @@ def test_a_false_alarm_on_every_server_loses_nothing(tmp_path, capsys, caplog):
             assert not cluster.leaders()
             async with Raft(cluster.addresses(), cluster.name, SECRET) as client:
                 with pytest.raises(CannotError):
-                    await client_commands.print_status(client, GIVE_UP, check=True)
+                    await client_commands.print_status(client, SEVERAL_REDIALS, check=True)
                 with pytest.raises(NoLeaderError, match="is a copy") as failure:
-                    await client.propose(b"x", GIVE_UP)
+                    await client.propose(b"x", SEVERAL_REDIALS)
                 assert f"delete {tmp_path / 'copy1' / MARK}," in str(failure.value)
                 assert "longer timeout" not in failure.value.advice
             await cluster.stop(1, 2)

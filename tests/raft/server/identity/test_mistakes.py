@@ -44,7 +44,7 @@ def test_a_copy_never_reaches_its_original(copied):
             if len(copied) == 1:
                 assert f"{address(2)}, is not dialed" in problems_of(copy)
                 with pytest.raises(NoLeaderError):
-                    await cluster.write(b"copy", ELSEWHERE)
+                    await cluster.write(b"copy", ELSEWHERE, timeout=SEVERAL_REDIALS)
             else:
                 await cluster.write(b"copy", ELSEWHERE)
                 logged = dict(copy.core.configuration.addresses)

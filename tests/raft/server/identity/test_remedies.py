@@ -35,6 +35,7 @@ from tests.raft.server.slow_saves import delay_saves
 UNUSED = 9000
 """The ports at which no server listens."""
 POLL_SECONDS = 1.0
+HANG_SECONDS = 15.0
 CASES = {}
 """For each case, the functions that word the remedies which it follows."""
 
@@ -214,12 +215,12 @@ async def restart_on_the_newer_disk(cluster, operator):
 
 @follows(Problems.hung_disk, Problems.disk_responded)
 async def stop_the_server_whose_disk_hangs(cluster, operator):
-    delay_saves(cluster.stores[1], GIVE_UP)
+    delay_saves(cluster.stores[1], HANG_SECONDS)
     await operator.write(b"unsaved")
     await operator.reads("server 1 reports: the disk", "Stop no other server", "stop that one")
     await cluster.stop(1)
     await operator.write(b"meanwhile")
-    await asyncio.sleep(GIVE_UP)
+    await asyncio.sleep(HANG_SECONDS)
     await cluster.start(1)
 
 

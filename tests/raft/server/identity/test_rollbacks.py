@@ -16,7 +16,7 @@ from raft.deterministic.loop import simulate
 from raft.server.server import VERIFY_SECONDS
 from raft.storage import original
 from raft.system import fingerprints
-from tests.raft.server.identity.hosts import GIVE_UP, SEVERAL_REDIALS, THREE, hosts, until
+from tests.raft.server.identity.hosts import SEVERAL_REDIALS, THREE, hosts, until
 from tests.raft.server.identity.test_copied_directories import (
     MARK,
     found,
@@ -151,9 +151,9 @@ def test_a_rollback_of_all_servers_names_the_step_that_ends_it(capsys, caplog):
             await asyncio.sleep(SEVERAL_REDIALS)
             async with cluster.client() as client:
                 with pytest.raises(CannotError):
-                    await client_commands.print_status(client, GIVE_UP, check=True)
+                    await client_commands.print_status(client, SEVERAL_REDIALS, check=True)
                 with pytest.raises(NoLeaderError) as failure:
-                    await client.propose(b"x", GIVE_UP)
+                    await client.propose(b"x", SEVERAL_REDIALS)
         return str(failure.value)
 
     async def read_new_cluster():
