@@ -173,7 +173,8 @@ def test_stops_change_no_trace(seed):
     faults = ["wait settled", "kill leader"]
     stopped = run_of(seed, [*faults, *[NEXT] * 12])
     end = stopped[-1].virtual_time
-    assert trace_of(stopped, end) == trace_of(run_of(seed, [*faults, "wait 3s"]), end)
+    running = run_of(seed, [*faults, f"wait until {math.ceil(1000 * end)}ms"])
+    assert trace_of(stopped, end) == trace_of(running, end)
     assert sum("leader" in change for change in trace_of(stopped)) >= 2
 
 

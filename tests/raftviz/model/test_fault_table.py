@@ -128,7 +128,7 @@ def test_a_second_fault_that_loses_messages_blocks_a_link(monkeypatch):
 
 def test_reordering_that_outlasts_the_election_timeout_is_diagnosed():
     viewer = watch(
-        "reorder all 100%; wait 500ms",
+        "reorder all 100%; wait 150ms",
         servers=3,
         delay=0.0002,
         heartbeat=0.002,

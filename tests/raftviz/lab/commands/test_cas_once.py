@@ -10,6 +10,8 @@ async def test_a_retried_cas_once_gets_the_answer_of_its_first_execution(start_l
     before = lab.view.servers[leader].log.last_index
     await lab.do(f"freeze\ncut {leader} -> client")
     await lab.do("cas x 1 2 once")
-    await lab.do("advance 100ms\nheal\nadvance 4s")
+    await lab.do("advance 100ms\nheal")
+    await lab.do("run until last.outcome != 'pending'")
+    await lab.do("advance 100ms")
     assert lab.view.servers[leader].log.last_index == before + 2, "the log has the retry too"
     await lab.do('expect last.kind == "cas" && last.outcome == "ok" && s1.kv.x == "2"')

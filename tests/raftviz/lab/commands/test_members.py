@@ -179,7 +179,7 @@ def is_settled(view):
 @pytest.mark.parametrize("change", ["members 3 4 5", "members 1 2 3 4", "members 1 2 by force"])
 async def test_settled_ignores_removed_servers(start_lab, change):
     lab = await start_lab(seed=1, servers=5, check_quorum=True, rate=0, in_process=True)
-    for command in "timeout 3", "advance 100ms", change, "advance 2s":
+    for command in "timeout 3", "advance 100ms", change, "advance 700ms":
         await lab.do(command)
     assert lab.view.term > lab.view.servers[lab.view.leader].term
     assert is_settled(lab.view)

@@ -52,7 +52,8 @@ async def test_a_snapshot_proceeds_as_frozen_time_moves(lab):
     assert snapshot_indexes(lab.view) == [None, 2, None]
 
 
-async def test_the_leaders_snapshot_is_not_mistaken_for_the_followers_own(lab):
+async def test_the_leaders_snapshot_is_not_mistaken_for_the_followers_own(lab, monkeypatch):
+    monkeypatch.setattr("raftviz.lab.commands.snapshots.OPERATION_SECONDS", 1.0)
     leader = lab.view.leader
     laggard = next(server for server in lab.view.servers if server != leader)
     for command in f"isolate {laggard}", "put x 2", f"snapshot {leader}", f"cut client {laggard}":
@@ -60,6 +61,7 @@ async def test_the_leaders_snapshot_is_not_mistaken_for_the_followers_own(lab):
     await lab.do("freeze")
     await lab.do(f"heal {leader} {laggard}")
     await lab.do(f"snapshot {laggard}")
-    await lab.do("advance 6s")
+    await lab.do("advance 900ms")
     assert lab.view.servers[laggard].log.snapshot
+    await lab.do("advance 200ms")
     assert any("took no snapshot" in str(event.what) for event in lab.events)
