@@ -43,7 +43,7 @@ def test_seeds_prints_the_command_that_opens_the_failure(lab, monkeypatch):
     opened = []
     monkeypatch.setattr("raftviz.cli.console.has_terminal", lambda: True)
     monkeypatch.setattr(
-        "raftviz.cli.scripts.explore", lambda _, walkthrough: opened.append(walkthrough)
+        "raftviz.cli.scripts.explore", lambda _, walkthrough, **__: opened.append(walkthrough)
     )
     typed(command, option)
     assert f"panic at {place('panic')}" in opened[0].scenes[-1].caption
