@@ -28,6 +28,7 @@ TICK_AT_REST = 0.25
 """The same in a long pause, as in a slow terminal."""
 FRAME = 0.2
 """The seconds between two pictures."""
+TICKS_PER_FRAME = round(FRAME / TICK)
 ATTENTION = 25
 """The seconds of a pause in which every picture is kept. Later, the story is at rest."""
 GLANCE = 3.0
@@ -103,12 +104,29 @@ class Audience:
     def press(self, *keys):
         """Press keys by their names in the manual. One that starts with ":" is a whole command."""
         for key in keys:
-            for stroke in [*key, "Enter"] if key.startswith(":") else [key]:
-                name, character = NAMED_KEYS.get(stroke) or (_character_to_key(stroke), stroke)
-                post = self.recorder.explorer.post_message
-                self.recorder.loop.call_soon(post, events.Key(name, character))
-                self.recorder.advance(0.0)
+            if key.startswith(":"):
+                self._enter_command(key.removeprefix(":"))
+            else:
+                self._strike(key)
             self._look(FRAME)
+
+    def _enter_command(self, text):
+        """Paste a command, because the screen would be redrawn for each typed character."""
+        self._strike(":")
+        self._send(events.Paste(text))
+        self._strike("Enter")
+
+    def _strike(self, key):
+        name, character = NAMED_KEYS.get(key) or (_character_to_key(key), key)
+        self._send(events.Key(name, character))
+
+    def _send(self, event):
+        self.recorder.loop.call_soon(self.recorder.explorer.post_message, event)
+        self.recorder.advance(0.0)
+
+    def use_full_frame_rate(self):
+        """Let the explorer draw at every tick, for a test of the frames between two pictures."""
+        self.recorder.explorer._pace.every = 1
 
     def pause(self, seconds):
         """Watch for some time. A picture is drawn anew at the end, and after each change."""
@@ -146,6 +164,10 @@ class Audience:
         """Let time pass until a condition holds, and only then look at the screen."""
         self.recorder.wait_until(holds)
         self._look(FRAME)
+
+    def skip_to_caption(self, text):
+        """Keep no picture until the caption has a text."""
+        self.wait_until(lambda: self.state.statement and text in self.state.statement.text)
 
     def next(self, key="n"):
         """Press next in free play, and return the caption at which the picture holds."""
@@ -230,9 +252,11 @@ def audience_of_recording(size, path):
 
 @contextmanager
 def _watching(lab, starting, size, **how):
+    # This rate's clock stands still, so it does not adapt to the host's load.
+    pace = FrameRate(clock=lambda: 0.0, every=TICKS_PER_FRAME)
     # A collection in every frame keeps keys quick for a user, but takes a tenth of a test's time.
     with frame_recorder(TICK) as recorder, patch("raftviz.tui.explorer.sweep", lambda: None):
-        recorder.open(Explorer(starting, pace=FrameRate(), **how), size)
+        recorder.open(Explorer(starting, pace=pace, **how), size)
         try:
             yield Audience(recorder)
         finally:

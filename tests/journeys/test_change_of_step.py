@@ -42,6 +42,7 @@ def test_no_frame_shows_another_step_or_a_set_up(monkeypatch):
     lesson = parse("steps", text, "steps.md")
     moves = [("n", "bee"), ("n", "cat"), ("N", "bee"), ("s", "bee"), ("j 1 Enter", "ant")]
     with audience_of_lesson(SIZE, lesson) as audience:
+        audience.use_full_frame_rate()
         frames = keep_frames(audience.recorder.explorer, monkeypatch)
         for keys, name in moves:
             audience.press(*keys.split())

@@ -14,6 +14,7 @@ def test_a_dialog_opens_in_its_place(key, monkeypatch):
         audience.press(":kill 1 2 3", ":put x 3")
         audience.wait_for("stalled")
         audience.press("Space")
+        audience.use_full_frame_rate()
         explorer = audience.recorder.explorer
         places = set()
 

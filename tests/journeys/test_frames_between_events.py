@@ -1,6 +1,5 @@
 """A frame without an event reuses earlier work, and still shows what a full redraw would."""
 
-import math
 from unittest.mock import patch
 
 import pytest
@@ -16,6 +15,7 @@ FRAMES_PER_ACTION = 100
 @pytest.mark.parametrize("size", [(80, 24), (120, 30)], ids=str)
 def test_the_cluster_is_never_older_than_a_full_redraw(size):
     with audience_of(size, seed=5) as audience:
+        audience.use_full_frame_rate()
         panel = audience.recorder.explorer.panels.cluster
         for keys in STORY:
             audience.press(*keys)
@@ -25,10 +25,10 @@ def test_the_cluster_is_never_older_than_a_full_redraw(size):
                 assert panel.changes() == [], (keys, audience.now)
 
 
-def test_an_idle_cluster_derives_its_cards_in_few_frames(monkeypatch):
-    monkeypatch.setattr("raftviz.tui.output.frame_rate.WINDOW", math.inf)  # whatever the CPU load
+def test_an_idle_cluster_derives_its_cards_in_few_frames():
     with audience_of((80, 24), seed=5) as audience:
-        audience.wait_for("sends heartbeats")
+        audience.skip_to_caption("sends heartbeats")
+        audience.use_full_frame_rate()
         with (
             patch.object(cluster, "faces_of", wraps=cluster.faces_of) as derived,
             patch.object(cluster, "draw_wires", wraps=cluster.draw_wires) as drawn,

@@ -246,5 +246,6 @@ def test_the_line_never_repeats_an_offer_that_was_just_taken(monkeypatch):
     monkeypatch.setattr("raftviz.tui.explorer.BATCH_SIZE", 1)
     monkeypatch.setattr("raftviz.tui.explorer.BATCHES_PER_TICK", 1000)
     with newcomer() as audience:
+        audience.use_full_frame_rate()
         follow(audience)
     assert [label.split()[0] for label, _ in groupby(drawn)] == STORY

@@ -288,9 +288,9 @@ def test_the_class_of_ninety_minutes(size, pause):
 def test_the_readmes_story_shows_all_four_entries(size, is_first_start):
     all_four = r"index +1 +2 +3 +4\b", r"t1 +t2 +t3 +t3 .*\n.* x=2"
     with audience_of(size, seed=7, is_first_start=is_first_start) as audience:
-        audience.wait_for("sends heartbeats")
+        audience.skip_to_caption("sends heartbeats")
         audience.press("k")
-        audience.wait_for("leads, and reaches 4 of 5")
+        audience.skip_to_caption("leads, and reaches 4 of 5")
         write_to_both_sides(audience, AT_ONCE)
         audience.wait_for(*all_four, r"t1 +t2 +\[t2 *\].*\n.* x=1")
         audience.press("h")
