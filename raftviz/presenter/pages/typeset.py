@@ -101,9 +101,7 @@ def typeset(blocks: Blocks, width: int) -> tuple[Row, ...]:
         elif block.kind is Kind.CHOICE:
             rows += _choice(block, width, is_marked=is_marked, total_votes=votes)
         else:
-            look = _BLOCK_LOOKS[block.kind]
-            text = _with_code(block.text, width, bold=block.kind is Kind.QUESTION)
-            rows += _hanging(Run(look.sign, look.sign_ink, bold=True), text, width, look.ink)
+            rows += _signed(block, width)
     return tuple(rows)
 
 
@@ -184,7 +182,16 @@ def _hanging(sign: Run, text: Text, width: int, ink: str) -> list[Row]:
     return [Row((indent if index else sign, *row.runs)) for index, row in enumerate(rows)]
 
 
-def _choice(block: Block, width: int, *, is_marked: bool, total_votes: int) -> list[Row]:
+@lru_cache(maxsize=128)
+def _signed(block: Block, width: int) -> tuple[Row, ...]:
+    """Return the rows of a block that has one of the ``_BLOCK_LOOKS``."""
+    look = _BLOCK_LOOKS[block.kind]
+    text = _with_code(block.text, width, bold=block.kind is Kind.QUESTION)
+    return tuple(_hanging(Run(look.sign, look.sign_ink, bold=True), text, width, look.ink))
+
+
+@lru_cache(maxsize=128)
+def _choice(block: Block, width: int, *, is_marked: bool, total_votes: int) -> tuple[Row, ...]:
     """Return the rows of a choice. If any choice ``is_marked``, all have a column for the mark."""
     look = _CHOICE_LOOKS[block.mark]
     label = f"{look.sign} {block.letter} " if is_marked else f"{block.letter}  "
@@ -194,7 +201,7 @@ def _choice(block: Block, width: int, *, is_marked: bool, total_votes: int) -> l
     rows = _hanging(Run(label, look.sign_ink, bold=True), text, room, look.ink)
     if total_votes:
         rows[0] = _with_votes(rows[0], room, block.votes or 0, total_votes)
-    return [row._replace(letter=block.letter) for row in rows]
+    return tuple(row._replace(letter=block.letter) for row in rows)
 
 
 def _with_votes(row: Row, column: int, votes: int, total: int) -> Row:
