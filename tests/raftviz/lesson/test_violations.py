@@ -20,9 +20,10 @@ solution = ["timeout 1 2", "thaw"]"""
     [
         TWO_LEADERS,
         TWO_LEADERS.replace("in violations", "in start.violations"),
+        TWO_LEADERS.replace("in violations", 'in start["violations"]'),
         'scene = ["step until Violations != []"]',
     ],
-    ids=["goal", "start", "scene"],
+    ids=["goal", "field", "index", "scene"],
 )
 def test_an_earlier_format_lacks_the_variable(keys):
     assert lesson_of(keys=keys, front="format = 10").steps
