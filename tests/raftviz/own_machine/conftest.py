@@ -36,6 +36,7 @@ class MachineForks:
         return self._start(command, options["env"], options["stdin"], options["stdout"])
 
     def call(self, command, *, env, stdin, stdout, stderr):
+        """Unlike ``subprocess.call``, also wait for children that have inherited ``stderr``."""
         assert stdin == stdout == subprocess.DEVNULL
         with open(os.devnull, "r+b") as null:
             process = self._start(command, env, null.fileno(), null.fileno())
