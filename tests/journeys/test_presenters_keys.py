@@ -418,7 +418,7 @@ def test_back_skips_the_idle_stops_of_an_experiment(lecture):
         stop_after(audience, "PgDn")
         assert audience.state.past is None
         stop_after(audience, "PgDn")
-        assert audience.picture.shows("at rest; Page Up leads to the scene")
+        assert audience.picture.shows("at rest; Page Up steps back")
         assert audience.picture.shows("N step back to scene")
 
 

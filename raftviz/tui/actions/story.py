@@ -22,7 +22,7 @@ AT_GOAL = "time holds at the goal; Space resumes it, and :step steps on"
 DURING_VOTE = "a step could give the answer away; :step takes one anyway"
 AT_FRESH_GOAL = "time has just stopped at the goal; press Space again to resume it"
 AT_GOAL_WITHOUT_KEYS = "time holds at the goal until you resume it"
-WAY_BACK = "Page Up leads to the scene"
+WAY_BACK = "Page Up steps back"
 
 
 class StoryActions:
