@@ -247,10 +247,17 @@ def test_a_reload_changes_nothing_after_any_moves(tab, link, seed):
         assert_reload_changes_nothing(tab)
 
 
-def test_the_core_quiz_keeps_its_score_and_its_skipped_question(tab):
+def test_the_core_quiz_has_a_menu_of_its_marks_and_keeps_them_and_its_score(tab):
     tab.open("?lesson=core-quiz")
     tab.act("answer", "B")
-    tab.press("next", "next", "next")
+    tab.press("next", "next", "next", "steps")
+    rows = [Control(*control) for control, _, _ in tab.shown["menu"]["groups"][""]]
+    assert len(rows) == len(tab.guide.lesson.steps)
+    assert rows[0].label.endswith("×")
+    assert [row.label[0] for row in rows if row.is_primary] == ["2"]
+    tab.act(rows[-1].action, rows[-1].argument)
+    assert (tab.guide.sheet.step, tab.shown["menu"]) == (len(rows), None)
+
     tab.finish()
     assert [row[0] for row in tab.marks[:3]] == ["×", " ", " "]
     assert "of 3 correct, 5 not attempted" in tab.guide.sheet.text
@@ -284,18 +291,6 @@ def test_back_shows_neither_a_proof_as_playing_nor_a_closed_question_as_open(tab
     tab.press("back")
     assert set(tab.choices.values()) == {"open"}
     assert tab.shown["sheet"]["isClosed"]
-
-
-def test_the_list_of_steps_is_a_menu_with_the_marks(tab):
-    tab.open("?lesson=core-quiz")
-    tab.act("answer", "B")
-    tab.press("next", "steps")
-    rows = [Control(*control) for control, _, _ in tab.shown["menu"]["groups"][""]]
-    assert len(rows) == len(tab.guide.lesson.steps)
-    assert rows[0].label.endswith("×")
-    assert [row.label[0] for row in rows if row.is_primary] == ["2"]
-    tab.act(rows[2].action, rows[2].argument)
-    assert (tab.guide.sheet.step, tab.shown["menu"]) == (3, None)
 
 
 @pytest.mark.thorough
@@ -405,17 +400,25 @@ def test_a_walkthrough_from_the_search_keeps_its_scene(tab):
     assert tab.picture == picture
 
 
+def stored_answers(tab, link):
+    return json.loads(tab.files["progress"])["lessons"][link]["answers"]
+
+
 def test_reset_asks_before_it_erases_a_quiz_and_back_does_not_undo_that(tab):
     tab.open(QUESTION)
     tab.finish()
     score, former_entry = tab.guide.sheet.text, tab.shown["place"]
+    assert stored_answers(tab, QUESTION)
+    assert "again" in [name for _, _, name, *_ in tab.shown["keys"]]
     for cancel in ("next", "back", "leave"):
         tab.press("again")
+        assert "Erase your answers" in tab.guide.sheet.text
         assert [label for label, *_ in tab.shown["steps"]] == ["keep answers", "erase answers"]
         tab.press(cancel)
         assert tab.guide.sheet.text == score
     tab.press("again", "again")
     assert (tab.guide.is_finished, tab.guide.run.answers) == (False, {})
+    assert stored_answers(tab, QUESTION) == {}
     tab.open(QUESTION, former_entry)
     assert tab.guide.run.answers == {}
 

@@ -130,23 +130,6 @@ class Tab:
         self.page.loop.close()
 
 
-def test_a_quiz_keeps_its_answers_and_its_score_until_it_is_restarted(tmp_path):
-    link, files = "?question=vote.v1.0123456789abcdef", {}
-    with Tab(link, files, tmp_path) as tab:
-        tab.page.act("answer", "B")
-        tab.until(lambda: tab.navigator.run.answers)
-        tab.finish()
-    with Tab(link, files, tmp_path) as tab:
-        assert tab.navigator.run.answers == {0: 1}
-        tab.finish()
-        tab.until(lambda: "again" in [name for _, _, name, *_ in tab.shown["keys"]])
-        tab.page.act("press", "again")
-        tab.until(lambda: "Erase your answers" in tab.text)
-        tab.page.act("press", "again")
-        tab.until(lambda: json.loads(files["progress"])["lessons"][link]["answers"] == {})
-        assert not tab.navigator.is_finished
-
-
 def test_the_ending_stops_naming_a_file_that_lacks_another_tabs_answer(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     link, earlier = f"?homework={WEEK}", HandIn(WEEK, "alice", {1: 0})
