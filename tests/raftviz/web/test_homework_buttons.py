@@ -27,8 +27,17 @@ def key_buttons(reader):
     return {button.label: button for button in reader.buttons("keys")}
 
 
-def test_the_student_chooses_the_server_to_restart(reader):
+def test_neither_a_stall_nor_a_button_chooses_the_server_to_restart(reader):
     reader.open_task(THREE_DOWN)
+    assert [button.label for button in reader.highlighted] == ["resume"]
+    assert "step" in key_buttons(reader)
+
+    reader.act("run", "rate 1")
+    reader.until(lambda: reader.state.stall and reader.state.stall.remedies)
+    reader.act("run", "freeze")
+    reader.act("press", "why")
+    assert list(menu_buttons(reader)) == ["explain a server's last decision"]
+
     assert "restart S3" not in key_buttons(reader)
     reader.press(key_buttons(reader)["restart …"])
     assert list(menu_buttons(reader)) == ["restart S3", "restart S4", "restart S5"]
@@ -37,8 +46,17 @@ def test_the_student_chooses_the_server_to_restart(reader):
     reader.until(lambda: reader.navigator.run.goal_met)
 
 
-def test_no_key_acts_on_a_server_until_the_student_has_chosen_one(reader):
+def test_no_write_key_or_partition_has_a_server_until_the_student_has_chosen_one(reader):
     reader.open_task(CHANGE_OF_LEADER)
+    reader.act("open", "put")
+    writes = [button for button in menu_buttons(reader).values() if button.action == "run"]
+    assert [button.argument for button in writes if button.is_primary] == ["put x 1"]
+    assert [button.argument for button in writes[1:]] == [f"put x 1 @{n}" for n in range(1, 6)]
+
+    reader.act("press", "partition")
+    assert reader.state.selection.pending_split.groups == ((1, 2, 3, 4, 5),)
+    reader.act("press", "leave")
+
     reader.act("open", "actions")
     keys = menu_buttons(reader)
     for label in ("kill …", "pause …", "isolate …", "time out …", "cut …", "one way …"):
@@ -49,29 +67,10 @@ def test_no_key_acts_on_a_server_until_the_student_has_chosen_one(reader):
     assert "kill S4" in key_buttons(reader)
 
 
-def test_neither_a_partition_nor_a_write_proposes_a_server(reader):
-    reader.open_task(CHANGE_OF_LEADER)
-    reader.act("open", "put")
-    writes = [button for button in menu_buttons(reader).values() if button.action == "run"]
-    assert [button.argument for button in writes if button.is_primary] == ["put x 1"]
-    assert [button.argument for button in writes[1:]] == [f"put x 1 @{n}" for n in range(1, 6)]
-    reader.act("press", "partition")
-    assert reader.state.selection.pending_split.groups == ((1, 2, 3, 4, 5),)
-
-
-def test_a_stall_offers_no_remedy(reader):
-    reader.open_task(THREE_DOWN)
-    reader.act("run", "rate 1")
-    reader.until(lambda: reader.state.stall and reader.state.stall.remedies)
-    reader.act("press", "why")
-    assert list(menu_buttons(reader)) == ["explain a server's last decision"]
-
-
 def test_the_highlight_does_not_tell_that_a_solution_steps(reader):
-    for challenge in (THREE_DOWN, ON_THREE_SERVERS):
-        reader.open_task(challenge)
-        assert [button.label for button in reader.highlighted] == ["resume"]
-        assert "step" in key_buttons(reader)
+    reader.open_task(ON_THREE_SERVERS)
+    assert [button.label for button in reader.highlighted] == ["resume"]
+    assert "step" in key_buttons(reader)
 
 
 def test_practice_keeps_the_button_with_a_target(tmp_path):

@@ -167,7 +167,7 @@ def test_no_menu_offers_a_move_that_a_challenge_forbids(link, tmp_path):
                         assert not reader.navigator.run.refusal(parse(command)), (step.id, tab)
 
 
-def test_two_survivors_offers_remove_and_not_restart(tmp_path):
+def test_two_survivors_offers_remove_and_not_restart_even_in_a_stall(tmp_path):
     with challenge_of("two-survivors", tmp_path) as reader:
         keys = {button.argument: button for button in reader.buttons("keys")}
         assert "restart" not in keys
@@ -180,9 +180,6 @@ def test_two_survivors_offers_remove_and_not_restart(tmp_path):
         assert enabled >= {"kill", "put"}
         assert enabled.isdisjoint({"restart", "pause", "partition", "cut", "isolate", "get"})
 
-
-def test_a_stall_offers_no_remedy_that_the_challenge_forbids(tmp_path):
-    with challenge_of("two-survivors", tmp_path) as reader:
         reader.act("run", "kill 1")
         reader.act("run", "rate 1")
         reader.until(lambda: reader.state.stall and reader.state.stall.remedies)
