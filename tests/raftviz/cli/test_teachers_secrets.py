@@ -185,6 +185,7 @@ def test_a_copy_is_not_assigned():
 def test_a_web_page_keeps_them_for_practice_and_names_the_step_to_homework(original, monkeypatch):
     added = {}
     monkeypatch.setattr("raftviz.web.build.build", lambda *given: added.update(given[-1]))
+    monkeypatch.setattr("raftviz.cli.course._check_all", lambda files: None)
     original.write_text(WITH_SPOILERS)
     result = raftviz("page", "site", "--lessons", str(original.parent))
     assert "mine.md is for practice" in result.stderr

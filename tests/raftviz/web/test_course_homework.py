@@ -131,11 +131,11 @@ def test_the_built_in_challenges_stay_both_beside_a_teachers_own_of_that_name(si
     assert titles("?homework=week5.challenges&student=amy") == built_in
 
 
-@pytest.mark.parametrize("lesson", ["", "&lesson=", "&lesson=mine", "&lesson=challenges"])
-def test_a_code_opens_the_sites_own_homework_however_the_link_is_written(site, lesson):
+def test_a_code_opens_the_sites_own_homework_however_the_link_is_written(site):
     assign()
     site.build()
-    assert titles(f"?homework=Week4.challenges{lesson}&student=amy") == ["Stop it"]
+    for lesson in "", "&lesson=", "&lesson=mine", "&lesson=challenges":
+        assert titles(f"?homework=Week4.challenges{lesson}&student=amy") == ["Stop it"], lesson
 
 
 def test_saved_solutions_of_the_built_in_challenges_stay_in_the_download(site):
