@@ -3,6 +3,7 @@
 import asyncio
 import json
 from contextlib import asynccontextmanager, suppress
+from dataclasses import replace
 
 import pytest
 
@@ -15,11 +16,25 @@ from raftviz.model.view import ClusterView
 from raftviz.share.files import REQUIRED
 from raftviz.share.server import EXPLORER_PATH
 from tests.gallery.student import student_of
+from tests.raftviz.presenter.test_guidance import LESSON, STEP
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.tui.harness import NARROW, show
 from tests.support.deadline import DEADLINE
 
 TELLING = {ScreenPart.FAULTS, ScreenPart.CAPTION_TEXT}
+DIAGNOSIS = replace(
+    STEP,
+    conceal=True,
+    scene=("isolate 3", "put x 1", "freeze"),
+    task="Repair the cluster.",
+    goal="settled",
+    solution=("heal 3", "thaw"),
+)
+DIAGNOSES = replace(
+    LESSON,
+    servers=3,
+    steps=tuple(replace(DIAGNOSIS, id=name) for name in ("skipped", "shown", "next")),
+)
 
 
 class Alone:
@@ -64,10 +79,10 @@ class Alone:
 
 
 @asynccontextmanager
-async def class_with_guest(name, folder):
+async def class_with_guest(lesson, folder):
     for file in REQUIRED:
         (folder / file).touch()
-    async with student_of(load(name), NARROW, in_class=True) as teacher:
+    async with student_of(lesson, NARROW, in_class=True) as teacher:
         server = await teacher.app.sharing.start("127.0.0.1", str(folder))
         async with line_to(server.endpoint, EXPLORER_PATH, max_size=None) as line:
             yield teacher, Alone(teacher, line)
@@ -79,7 +94,7 @@ async def go_to_task(teacher):
 
 
 async def test_a_guests_explorer_gets_a_fault_only_once_the_projector_shows_it(tmp_path):
-    async with class_with_guest("debugging", tmp_path) as (teacher, guest):
+    async with class_with_guest(DIAGNOSES, tmp_path) as (teacher, guest):
         await guest.catch_up()
         assert guest.events == []
         assert guest.status["isExplorerPaused"]
@@ -92,7 +107,7 @@ async def test_a_guests_explorer_gets_a_fault_only_once_the_projector_shows_it(t
         await guest.catch_up()
         assert not guest.status["isExplorerPaused"]
         assert guest.view.servers == teacher.app.state.live.view.servers
-        assert "heal 4" in str(guest.events), "the step's history comes too"
+        assert "heal 3" in str(guest.events), "the step's history comes too"
         starts = [event for event in guest.events if isinstance(event.what, LabStarted)]
         assert len(starts) == 1, "the skipped step keeps its secret"
 
@@ -102,13 +117,14 @@ async def test_a_guests_explorer_gets_a_fault_only_once_the_projector_shows_it(t
         assert teacher.navigator.step_index == 1
         await guest.catch_up()
         assert guest.status["isExplorerPaused"], "the live cluster is the next step's"
+        assert active_faults(teacher.app.state.live.view)
         assert not active_faults(guest.view)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", names())
 async def test_a_guests_explorer_follows_exactly_the_slides_that_hide_nothing(name, tmp_path):
-    async with class_with_guest(name, tmp_path) as (teacher, guest):
+    async with class_with_guest(load(name), tmp_path) as (teacher, guest):
         state = teacher.app.state
         while not teacher.navigator.is_finished:
             await teacher.until(lambda: not state.lesson.is_setting_up)
