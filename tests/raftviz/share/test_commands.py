@@ -263,12 +263,7 @@ async def test_a_tab_that_reconnects_gets_the_outcome_that_it_has_missed():
         assert told["answer"] == "x = 1 is stored"
 
 
-async def test_a_refusal_by_the_lab_is_reported_as_past():
-    async with handed_over(WITHOUT_TASK) as (teacher, line):
-        assert (await answer_to(teacher, line, "restart 2")).startswith("restart 2 was refused: ")
-
-
-async def test_only_a_write_that_has_succeeded_gets_a_tick(monkeypatch):
+async def test_a_refusal_is_reported_as_past_and_only_a_success_gets_a_tick(monkeypatch):
     monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
     async with student_of(replace(LESSON, servers=3, steps=(WITHOUT_TASK,)), (80, 24)) as teacher:
         room = await teacher.app.sharing.start("127.0.0.1", tls="")
@@ -280,6 +275,8 @@ async def test_only_a_write_that_has_succeeded_gets_a_tick(monkeypatch):
                 await teacher.until(giving.done)
                 return giving.result()["mark"]
 
+            refusal = await answer_to(teacher, line, "restart 2")
+            assert refusal.startswith("restart 2 was refused: ")
             assert await mark_of("put x 0") == "…"
             await teacher.type("rate 5")
             assert await mark_of("put x 1") == "✓"
