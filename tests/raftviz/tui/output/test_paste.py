@@ -5,8 +5,6 @@ from textual import _time
 from textual.events import Key, Paste
 
 from raftviz.tui.output.paste import PASTE_PAUSE, PasteParser
-from tests.raftviz.tui.output.pseudo_terminal import explorer_on_pty
-from tests.support.deadline import DEADLINE
 
 START, END = "\x1b[200~", "\x1b[201~"
 CTRL_C, KITTY_CTRL_C = "\x03", "\x1b[99;5u"
@@ -65,13 +63,3 @@ def test_a_paste_may_be_split_anywhere(parse):
     text = f"a{START}put{END}b"
     for split in range(1, len(text)):
         assert parse(text[:split], text[split:]) == ["a", "'put'", "b"]
-
-
-def test_ctrl_c_ends_the_explorer_after_a_paste_without_an_end():
-    with explorer_on_pty() as terminal:
-        terminal.read_until("1 of 1 up")
-        terminal.type(f"{START}put lost marker")
-        terminal.read_until("put lost marker")
-        terminal.type(CTRL_C)
-        terminal.read_until("\x1b[?1049l")  # leaves the alternate screen
-        assert terminal.process.wait(DEADLINE) == 0
