@@ -32,7 +32,7 @@ threading.Thread.start = subprocess.Popen.__init__ = socket.socket.__init__ = os
 from raftviz.web.start import Page
 
 drawn, said = [], []
-page = Page("?seed=7&rate=2", 160, 48, drawn.append, said.append, lambda: None)
+page = Page("?seed=7&servers=3&rate=2", 100, 30, drawn.append, said.append, lambda: None)
 
 def until(holds):
     deadline = time.monotonic() + DEADLINE
@@ -53,7 +53,7 @@ page.act("quit", "")
 while page.turn() >= 0:
     pass
 
-page = Page("?lesson=figure-8&step=2", 160, 48, drawn.append, said.append, lambda: None)
+page = Page("?lesson=figure-8&step=2", 100, 30, drawn.append, said.append, lambda: None)
 until(lambda view: len(view.servers) == 5)
 while "Figure" not in "".join(drawn):
     time.sleep(page.turn() / 1000)
