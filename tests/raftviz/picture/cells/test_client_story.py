@@ -1,6 +1,7 @@
 """The picture, Events, the diagram and the narration show what became of a client's attempts."""
 
 import re
+from functools import cache
 from itertools import permutations
 
 import pytest
@@ -15,12 +16,16 @@ from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.diagram import DiagramPanel
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.screen import ScreenState
-from tests.raftviz.lab.cluster.test_attempts import LEADER, run
+from tests.raftviz.lab.test_holds import run_of
 from tests.raftviz.picture.cells.test_client_arrows import Picture
 from tests.raftviz.picture.cells.test_clients import wires
 from tests.raftviz.tui.bars.drawing import drawn
 from tests.raftviz.viewer.presenting import present
 
+SEED = 7
+LEADER, NEXT_LEADER = 4, 5
+FIRST_ELECTION = "freeze", "advance 250ms"
+"""After it, ``LEADER`` leads, and all servers know of its first commit."""
 SMALL, MIDDLE, FLAT, LARGE = SIZES = (54, 13), (78, 17), (88, 6), (130, 34)
 LOST_REPLY = "put x 1 once; advance 100ms; cut 4 -> client; put x 2 once; advance 50ms"
 RETRY = f"{LOST_REPLY}; heal; advance 1100ms"
@@ -28,8 +33,14 @@ NEW_LEADER_WRITES = "advance 600ms; put x 2 @leader; advance 50ms"
 ELECTION = "kill 4; put x 1; advance 400ms"
 
 
-async def state_after(commands, **options):
-    return ScreenState(live=Moment.after(await run(commands, **options)))
+@cache
+def events_of(commands, settings=""):
+    new_cluster = [f"begin {settings}"] if settings else []
+    return tuple(run_of(SEED, [*new_cluster, *FIRST_ELECTION, *commands.split("; ")]))
+
+
+def state_after(commands, settings=""):
+    return ScreenState(live=Moment.after(events_of(commands, settings)))
 
 
 def picture(state, size, **attributes):
@@ -40,8 +51,8 @@ def lines_on_client(state):
     return [line.text for line in state.shown.history.notable if line.attempts]
 
 
-async def test_a_redirect_stays_visible_beside_the_request_that_follows_it():
-    state = await state_after("put x 1 via 2")
+def test_a_redirect_stays_visible_beside_the_request_that_follows_it():
+    state = state_after("put x 1 via 2")
     assert wires(state.view, state.virtual) == [Wire(LEADER, is_reply=False, is_lost=False)]
     for size in SMALL, MIDDLE, LARGE:
         assert "redirect to S4" in picture(state, size)
@@ -49,8 +60,8 @@ async def test_a_redirect_stays_visible_beside_the_request_that_follows_it():
     assert lines_on_client(state) == ["S2 redirects the client to S4: put x=1"]
 
 
-async def test_a_redirect_has_its_own_hollow_head_at_the_client():
-    state = await state_after("put x 1 via 2", servers=3)
+def test_a_redirect_has_its_own_hollow_head_at_the_client():
+    state = state_after("put x 1 via 2", "servers 3")
     assert state.view.leader == 1
     drawing = Picture(state, Size(72, 21))
     (client,) = drawing.clients
@@ -62,8 +73,8 @@ async def test_a_redirect_has_its_own_hollow_head_at_the_client():
 
 
 @pytest.mark.parametrize("commands", ["put x 1 @2", "kill 4; put x 1 via 2", "put x 1 via 1"])
-async def test_no_refusal_looks_like_an_answer(commands):
-    state = await state_after(commands)
+def test_no_refusal_looks_like_an_answer(commands):
+    state = state_after(commands)
     for size in SMALL, MIDDLE, LARGE:
         drawing = Picture(state, Size(*size))
         replies = [route for wire, route in drawing.traffic.client_wires if wire.is_reply]
@@ -72,26 +83,26 @@ async def test_no_refusal_looks_like_an_answer(commands):
 
 
 @pytest.mark.parametrize("commands", ["cut 4 -> client", f"{LOST_REPLY}; kill 4; advance 10ms"])
-async def test_a_cut_link_of_the_client_has_no_head(commands):
-    state = await state_after(commands)
+def test_a_cut_link_of_the_client_has_no_head(commands):
+    state = state_after(commands)
     for size in MIDDLE, LARGE:
         drawing = Picture(state, Size(*size))
         (link,) = drawing.broken
         assert drawing.sign(*link.route.cells[-1]) not in "◄►▲▼", str(drawing)
 
 
-async def test_the_box_names_the_server_in_its_request_or_else_in_its_title():
-    assert "get x → S3" in picture(await state_after("get x @3"), SMALL)
-    text = picture(await state_after("get x stale @3"), SMALL)
+def test_the_box_names_the_server_in_its_request_or_else_in_its_title():
+    assert "get x → S3" in picture(state_after("get x @3"), SMALL)
+    text = picture(state_after("get x stale @3"), SMALL)
     assert "client→S3" in text
     assert "get x stale" in text
 
 
-async def test_a_lost_reply_and_a_lost_request_look_alike_in_the_box(monkeypatch):
+def test_a_lost_reply_and_a_lost_request_look_alike_in_the_box(monkeypatch):
     monkeypatch.setattr("raftviz.lab.cluster.operations.OPERATION_SECONDS", 0.2)
     boxes = []
     for cut in "cut 4 -> client", "cut client -> 4":
-        drawing = Picture(await state_after(f"{cut}; put x 1 @4; advance 210ms"), Size(*MIDDLE))
+        drawing = Picture(state_after(f"{cut}; put x 1 @4; advance 210ms"), Size(*MIDDLE))
         (client,) = drawing.clients
         x, right = client.region.x, client.region.right
         boxes.append([drawing.canvas.read(y, x, right) for y in client.region.line_range])
@@ -99,8 +110,8 @@ async def test_a_lost_reply_and_a_lost_request_look_alike_in_the_box(monkeypatch
     assert "timed out" in boxes[0][-1]
 
 
-async def test_a_lost_reply_is_drawn_with_its_cut_link_and_its_serial_number():
-    state = await state_after(LOST_REPLY)
+def test_a_lost_reply_is_drawn_with_its_cut_link_and_its_serial_number():
+    state = state_after(LOST_REPLY)
     assert wires(state.view, state.virtual) == [Wire(LEADER, is_reply=True, is_lost=True)]
     for size in SIZES:
         text = picture(state, size)
@@ -112,9 +123,9 @@ async def test_a_lost_reply_is_drawn_with_its_cut_link_and_its_serial_number():
 
 @pytest.mark.parametrize("follower", [1, 2, 3, 5])
 @pytest.mark.parametrize("read", ["get x stale", "get x"], ids=["answered", "pending"])
-async def test_no_other_wire_hides_the_tip_of_a_lost_reply(read, follower):
+def test_no_other_wire_hides_the_tip_of_a_lost_reply(read, follower):
     lost_reply = f"cut {LEADER} -> client; put x 1; advance 50ms"
-    state = await state_after(f"{lost_reply}; {read} @{follower}; advance 1ms")
+    state = state_after(f"{lost_reply}; {read} @{follower}; advance 1ms")
     for size in SMALL, MIDDLE, LARGE:
         drawing = Picture(state, Size(*size))
         (client,) = drawing.clients
@@ -126,9 +137,9 @@ async def test_no_other_wire_hides_the_tip_of_a_lost_reply(read, follower):
 
 
 @pytest.mark.parametrize(("first", "second"), permutations([1, 3, 5], 2))
-async def test_each_cut_link_has_its_own_tip_which_shows_whether_a_reply_is_lost(first, second):
+def test_each_cut_link_has_its_own_tip_which_shows_whether_a_reply_is_lost(first, second):
     cuts = f"cut {first} -> client; cut {second} -> client"
-    state = await state_after(f"{cuts}; get x stale @{second}; advance 1ms")
+    state = state_after(f"{cuts}; get x stale @{second}; advance 1ms")
     for size in SMALL, MIDDLE, LARGE:
         drawing = Picture(state, Size(*size))
         (client,) = drawing.clients
@@ -139,8 +150,8 @@ async def test_each_cut_link_has_its_own_tip_which_shows_whether_a_reply_is_lost
             assert server in labelled or f"S{server}►client" in str(drawing), str(drawing)
 
 
-async def test_the_label_of_a_cut_link_covers_no_other_link_of_the_client():
-    state = await state_after("cut 2 -> client; cut 5 -> client")
+def test_the_label_of_a_cut_link_covers_no_other_link_of_the_client():
+    state = state_after("cut 2 -> client; cut 5 -> client")
     for size in SMALL, MIDDLE, (62, 23), LARGE:
         drawing = Picture(state, Size(*size))
         assert len(drawing.broken) == 2
@@ -148,29 +159,29 @@ async def test_the_label_of_a_cut_link_covers_no_other_link_of_the_client():
             assert not any(link.place.contains(*cell) for cell in other.route.cells), str(drawing)
 
 
-async def test_a_new_wire_does_not_move_that_of_a_waiting_request():
+def test_a_new_wire_does_not_move_that_of_a_waiting_request():
     waiting = f"pause {LEADER}; put x 1 @{LEADER}"
     request = Wire(LEADER, is_reply=False, is_lost=False)
     routes = []
     for commands in waiting, f"{waiting}; get x stale @3; advance 1ms":
-        drawing = Picture(await state_after(commands), Size(*SMALL))
+        drawing = Picture(state_after(commands), Size(*SMALL))
         (client,) = drawing.clients
         routes.append(drawing.route(client, request).cells)
     before, after = routes
     assert after == before
 
 
-async def test_a_cut_link_of_an_idle_client_is_drawn():
-    assert "× cut" in picture(await state_after("cut client 2"), SMALL)
+def test_a_cut_link_of_an_idle_client_is_drawn():
+    assert "× cut" in picture(state_after("cut client 2"), SMALL)
 
 
-async def test_a_request_that_arrived_before_the_cut_is_not_drawn_as_lost():
-    state = await state_after("put x 1; cut client -> 4")
+def test_a_request_that_arrived_before_the_cut_is_not_drawn_as_lost():
+    state = state_after("put x 1; cut client -> 4")
     assert wires(state.view, state.virtual) == [Wire(LEADER, is_reply=False, is_lost=False)]
 
 
-async def test_a_lesson_that_conceals_faults_draws_neither_the_cut_nor_the_loss():
-    state = ScreenState(live=Moment.after(await run(LOST_REPLY), conceals=True))
+def test_a_lesson_that_conceals_faults_draws_neither_the_cut_nor_the_loss():
+    state = ScreenState(live=Moment.after(events_of(LOST_REPLY), conceals=True))
     assert not re.search("×|lost", picture(state, MIDDLE))
     assert not re.search("×", "\n".join(drawn(DiagramPanel, state, 118, 30)))
 
@@ -187,14 +198,14 @@ async def test_a_lesson_that_conceals_faults_draws_neither_the_cut_nor_the_loss(
         ),
     ],
 )
-async def test_a_failure_has_its_reason_at_every_size(commands, reason):
-    state = await state_after(commands)
+def test_a_failure_has_its_reason_at_every_size(commands, reason):
+    state = state_after(commands)
     for size in SIZES:
         assert re.search(reason, picture(state, size))
 
 
-async def test_an_overwritten_write_has_its_reason_on_the_wire_and_fails_in_the_box():
-    state = await state_after(f"isolate 4; put x 1 @4; {NEW_LEADER_WRITES}; heal; advance 100ms")
+def test_an_overwritten_write_has_its_reason_on_the_wire_and_fails_in_the_box():
+    state = state_after(f"isolate 4; put x 1 @4; {NEW_LEADER_WRITES}; heal; advance 100ms")
     assert state.view.operations[0].overwritten
     assert not re.search("not leader|refused|redirect|try S", picture(state, LARGE))
     assert re.search("x=1.*\n?.* failed", picture(state, LARGE))
@@ -202,53 +213,53 @@ async def test_an_overwritten_write_has_its_reason_on_the_wire_and_fails_in_the_
     assert "overwritten" in "\n".join(drawn(DiagramPanel, state, 118, 30))
 
 
-async def test_a_write_that_reaches_a_deposed_leader_too_late_was_not_overwritten():
+def test_a_write_that_reaches_a_deposed_leader_too_late_was_not_overwritten():
     late_write = "delay client 4 800ms; put y 1 @4"
     commands = f"isolate 4; put x 1 @4; advance 1ms; {late_write}; {NEW_LEADER_WRITES}"
-    state = await state_after(f"{commands}; heal 3 4; advance 1s")
+    state = state_after(f"{commands}; heal {NEXT_LEADER} 4; advance 1s")
     early, late, _ = state.view.operations
     assert early.overwritten
     assert late.outcome is Outcome.FAILED
     assert not late.overwritten
 
 
-async def test_a_client_without_a_box_stands_apart_from_the_cards():
-    state = await state_after("partition 4 5; get x @4")
+def test_a_client_without_a_box_stands_apart_from_the_cards():
+    state = state_after("partition 4 5; get x @4")
     assert "(get x waiting…)" in picture(state, SMALL)
 
 
-async def test_a_leader_shows_its_lease_until_it_ends():
-    state = await state_after("isolate 4", check_quorum=True)
+def test_a_leader_shows_its_lease_until_it_ends():
+    state = state_after("isolate 4", "check-quorum")
     left = round(state.view.servers[LEADER].lease_left(state.virtual) * 1000)
     for size in SMALL, MIDDLE, LARGE:
         assert re.search(f"lease {left} ?ms", picture(state, size))
     assert f"{left} ms left" in log_table(state.view, newest=1)[LEADER]
-    expired = await state_after(f"isolate 4; advance {left + 1}ms", check_quorum=True)
+    expired = state_after(f"isolate 4; advance {left + 1}ms", "check-quorum")
     assert "lease" not in picture(expired, MIDDLE)
 
 
-async def test_an_open_question_hides_a_lease():
-    state = await state_after("isolate 4", check_quorum=True)
+def test_an_open_question_hides_a_lease():
+    state = state_after("isolate 4", "check-quorum")
     present(state, hidden=frozenset({ScreenPart.REMARKS}))
     assert "lease" not in picture(state, LARGE)
     assert "lease" not in str(log_table(state.view, 1, state.lesson.hidden))
 
 
-async def test_a_lease_is_counted_by_its_leaders_clock():
-    usual = await state_after("isolate 4", check_quorum=True)
+def test_a_lease_is_counted_by_its_leaders_clock():
+    usual = state_after("isolate 4", "check-quorum")
     left = round(usual.view.servers[LEADER].lease_left(usual.virtual) * 1000)
-    slow = await state_after("isolate 4; clock 4 x1/10", check_quorum=True)
+    slow = state_after("isolate 4; clock 4 x1/10", "check-quorum")
     assert re.search(f"lease {left} ?ms", picture(slow, LARGE))
     assert f"{left} ms left" in log_table(slow.view, newest=1)[LEADER]
 
 
-async def test_the_attempts_that_wait_out_an_election_are_one_line():
-    events = await run(ELECTION)
+def test_the_attempts_that_wait_out_an_election_are_one_line():
+    events = events_of(ELECTION)
     state = ScreenState(live=Moment.after(events))
     in_vain = len(state.view.operations[0].attempts) - 1
     assert in_vain > 10
     assert lines_on_client(state) == [
-        f"the client asks S3: put x=1, after {in_vain} attempts in vain"
+        f"the client asks S{NEXT_LEADER}: put x=1, after {in_vain} attempts in vain"
     ]
     narrator = Narrator()
     spoken = []
@@ -258,12 +269,12 @@ async def test_the_attempts_that_wait_out_an_election_are_one_line():
     assert sum("the client" in sentence for sentence in spoken) == 1
 
 
-async def test_a_plain_write_adds_no_line_to_the_events():
-    assert lines_on_client(await state_after("put x 1; advance 50ms")) == []
+def test_a_plain_write_adds_no_line_to_the_events():
+    assert lines_on_client(state_after("put x 1; advance 50ms")) == []
 
 
-async def test_a_lost_reply_and_its_retry_are_listed_and_drawn_on_the_clients_lane():
-    state = await state_after(RETRY)
+def test_a_lost_reply_and_its_retry_are_listed_and_drawn_on_the_clients_lane():
+    state = state_after(RETRY)
     loss, retry = lines_on_client(state)
     assert loss == "S4's answer to the client is lost: put x=2, serial number 2"
     assert retry.startswith("the client retries at S4: put x=2, serial number 2")
@@ -272,6 +283,6 @@ async def test_a_lost_reply_and_its_retry_are_listed_and_drawn_on_the_clients_la
     assert re.search(".*".join(in_order), diagram, re.DOTALL)
 
 
-async def test_the_diagram_shows_a_redirect_of_one_instant_in_order():
-    diagram = "\n".join(drawn(DiagramPanel, await state_after("put x 1 via 2"), 78, 14))
+def test_the_diagram_shows_a_redirect_of_one_instant_in_order():
+    diagram = "\n".join(drawn(DiagramPanel, state_after("put x 1 via 2"), 78, 14))
     assert re.search(r"put x=1─►│.*\n.*◄─+ try S4.*\n.*put x=1─►┃.*\n.*\+ x=1", diagram)
