@@ -9,7 +9,7 @@ import pytest
 
 from raftviz.commands.availability import refusal, refused_verbs
 from raftviz.commands.clients import ClientCommand
-from raftviz.commands.hosts import Disk, DiskFault
+from raftviz.commands.hosts import Clock, Disk, DiskFault
 from raftviz.commands.language import TABLE, parse, try_parse, verb
 from raftviz.commands.network import NetworkCommand
 from raftviz.commands.syntax.reader import CommandError, Selector
@@ -44,18 +44,18 @@ solution = {solution}
 
 Watch the cluster.
 """
-ELECTION = "timeout 1", "wait settled", "freeze"
+ELECTION = "timeout 2", "wait settled", "freeze"
 IN_FLIGHT = "AppendEntries 2 -> 3"
 MESSAGE_NUMBER = re.compile(r"#12$")
 """How the examples name a message. ``IN_FLIGHT`` replaces it, because numbers vary."""
 LATE_MOMENT, EARLY_MOMENT = "1.5s", "400ms"
 """A moment that the examples name, and one in its place that takes less simulating."""
-SEND = "timeout 2", "step until leader == 2", "put x 1"
+SEND = ["put x 1"]
 """Leaves the message ``IN_FLIGHT`` in flight."""
 PREPARATIONS = {
     "restart": ["kill 2"],
     "resume": ["pause 2"],
-    "probe": ["thaw", *["put x 1"] * 3, "wait settled"],
+    "probe": ["thaw", "transfer 1", *["put x 1"] * 2, "wait settled"],  # S2 must follow
     "disk 3 flip": ["put x " + "y" * 120, "advance 50ms", "kill 3"],
     "disk leader wipe": None,  # a dead server is no leader
     "disk all wipe": ["kill all"],
@@ -65,7 +65,7 @@ PREPARATIONS = {
     "release": [*SEND, f"hold {IN_FLIGHT}"],
     "load off": ["load 10/s"],
     "chaos off": ["chaos on"],
-    "step event": ["timeout 2"],
+    "step event": ["timeout 3"],
     "fork off": None,  # a solution waits for its fork
     "fork": [f"advance {EARLY_MOMENT}"],
 }
@@ -117,8 +117,8 @@ def in_groups(items, size):
 def spares_cluster(text):
     """Return whether the next command can use the same cluster, which saves much of the time."""
     command = parse(text)
-    leaves_servers_alone = isinstance(command, NetworkCommand | ClientCommand)
-    return leaves_servers_alone or command.traits.purpose in (Purpose.PACE, Purpose.INSPECT)
+    stops_no_server = isinstance(command, NetworkCommand | ClientCommand | Clock | Disk)
+    return stops_no_server or command.traits.purpose in (Purpose.PACE, Purpose.INSPECT)
 
 
 def step_with(commands, number):

@@ -2,7 +2,6 @@
 
 import re
 from dataclasses import replace
-from functools import cache
 
 import pytest
 
@@ -60,7 +59,6 @@ def all_of(diagram):
     return description_of(replace(diagram, is_about_logs=True))
 
 
-@cache
 def described(name, step_id):
     """Return a step's figure in words, before its question is answered and at its end."""
     lesson = load(name)
@@ -114,7 +112,8 @@ def test_no_figure_of_a_built_in_lesson_has_a_hidden_part(name):
         ("log-repair", "delayed-message", "from S1 to S2: AppendEntries 1 a=1", "to S1: ok"),
     ],
 )
-def test_a_figure_has_what_its_text_cites(name, step_id, at_question, at_end):
+def test_a_figure_has_what_its_text_cites(name, step_id, at_question, at_end, monkeypatch):
+    monkeypatch.setattr("raftviz.lab.cluster.operations.OPERATION_SECONDS", 0.2)
     question, end = described(name, step_id)
     assert re.search(at_question, question)
     assert re.search(at_end, end)

@@ -29,6 +29,7 @@ S3: 1 1 2
 S4: 1 1
 S5: 1 1 3 3 3
 """
+ONE_BEHIND = "A (leader, term 3): 1 2\nB: 1 2\nC: 1"
 PARTITIONS = """\
 # @scene Whole
 wait settled
@@ -188,7 +189,7 @@ REASON = ["What is committed", "What is safe", "Term 5: election", "Term 5: repl
 @pytest.mark.parametrize(
     ("source", "choice", "titles"),
     [
-        (FIGURE_8_C, "figure,reason", ["The logs", *REASON]),
+        (ONE_BEHIND, "figure,reason", ["The logs", "What is committed", "What is safe"]),
         (FIGURE_8_C, "1,11,14-16", ["The logs", *REASON]),
         (FIGURE_8_C, "what is safe, 1, Figure", ["The logs", "What is safe"]),
         (
@@ -218,11 +219,11 @@ def test_a_selected_page_shows_what_it_shows_in_the_whole_deck(deck, source, num
 
 
 @pytest.mark.thorough_variants
-@pytest.mark.parametrize(("choice", "is_announced"), [("3,11", True), ("1,10", False)])
+@pytest.mark.parametrize(("choice", "is_announced"), [("2,6", True), ("1,5", False)])
 def test_a_return_to_the_given_logs_is_announced_only_if_a_page_left_them(
     deck, choice, is_announced
 ):
-    _, second = deck(FIGURE_8_C, "--scene", choice)
+    _, second = deck(ONE_BEHIND, "--scene", choice)
     assert second.caption.startswith(REWIND_NOTICE) == is_announced
 
 

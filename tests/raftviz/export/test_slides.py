@@ -21,7 +21,6 @@ from tests.journeys.audience import audience_of
 from tests.journeys.test_journeys import AT_ONCE, LECTURING, SMALL, TWO_LEADERS
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_export import STORY, record
-from tests.raftviz.export.test_pages import FIGURE_8_C
 from tests.raftviz.picture.figure.reading import words
 from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.support.cases import slow
@@ -34,6 +33,7 @@ wait leader != 0
 kill leader
 wait leader != 0
 """
+MANY_REPAIRS = "A (leader, term 1): 1 1 1\nB: 1\nC: 1"
 
 
 @pytest.fixture(autouse=True)
@@ -366,7 +366,7 @@ def test_a_long_recording_is_exported_in_parts(shots, monkeypatch):
 @pytest.mark.parametrize(
     ("text", "advice"),
     [
-        (FIGURE_8_C, "only the 5 of the figure and its reason, add --scene figure,reason"),
+        (MANY_REPAIRS, "only the 5 of the figure and its reason, add --scene figure,reason"),
         ("# A scene\nheal all\n" * LONG_DECK, "--scene 1,4-6"),
         (
             "wait settled\n" + "kill 1\nwait 10ms\nrestart 1\nwait 10ms\n" * LONG_DECK,
