@@ -14,6 +14,8 @@ from tests.support.paths import ROOT
 
 REFERENCE = 'reference = "curve.csv"\n'
 COUNTS = 'counts = "alive == 2"\n'
+NEAR_WRITES, _, _ = WRITES.partition('[[lines]]\nname = "one far"')
+"""``WRITES`` without the series that have far servers."""
 SEEDED = ROOT / "tests" / "compatibility" / "golden" / "experiment" / "f3829ddd-seeded"
 
 
@@ -153,7 +155,7 @@ def test_an_unused_part_of_a_reference_gets_one_warning(tmp_path, text, rows, wa
     [('s1.kv.X != "5"', True), ("s1.log[99].term within 1ms # why", True), ("term > 99", False)],
 )
 def test_a_count_whose_data_is_always_missing_gets_a_warning(tmp_path, condition, warns):
-    result, rows = run(tmp_path, f"counts = '{condition}'\n{WRITES}", "--trials", "1")
+    result, rows = run(tmp_path, f"counts = '{condition}'\n{NEAR_WRITES}", "--trials", "1")
     assert {float(row["value"]) for row in rows} == {0}
     assert ("in every trial, `counts` names a key" in result.stderr) == warns
 

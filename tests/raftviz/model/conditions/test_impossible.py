@@ -135,19 +135,18 @@ def test_the_declarations_describe_the_values_of_the_variables():
     check(declarations(values)["start"], values)
 
 
-@pytest.mark.parametrize(
-    "verb", ["step until", "run until", "back until", "fork now plus 0s run until"]
-)
-async def test_the_explorer_refuses_a_typed_one(verb):
+async def test_the_explorer_refuses_a_typed_one():
+    verbs = "step until", "run until", "back until", "fork now plus 0s run until"
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
-        typed = Trusted(CommandText(f'{verb} leader != "S1"'))
-        pilot.app.actions.commands.run_typed(typed, Trusted(CommandText("kill 1")))
-        await show(pilot)
-        answer = pilot.app.state.prompt.last_command.answer
-        assert not answer.ok
-        assert 'leader (a number) is never equal to "S1"' in answer.text
-        assert lab.commands == []
+        for number, verb in enumerate(verbs, 1):
+            typed = Trusted(CommandText(f'{verb} leader != "S{number}"'))
+            pilot.app.actions.commands.run_typed(typed, Trusted(CommandText("kill 1")))
+            await show(pilot)
+            answer = pilot.app.state.prompt.last_command.answer
+            assert not answer.ok, verb
+            assert f'leader (a number) is never equal to "S{number}"' in answer.text, verb
+            assert lab.commands == []
 
 
 def test_do_sends_one_with_a_warning(monkeypatch):
