@@ -1,21 +1,28 @@
 """The wheel and the sdist have the files that they need. ``tests/portable`` runs the wheel."""
 
-import tarfile
+import sys
 import zipfile
+from pathlib import Path
 
 import pytest
+from hatchling.builders.sdist import SdistBuilder
+from hatchling.builders.wheel import WheelBuilder
 
 from raftviz import __version__, lesson
 from raftviz.environment.extras import has_typst
-from tests.portable.installation import Installation, built_wheel, run
+from tests.portable.installation import Installation, run
 from tests.support.paths import ROOT
 from tests.support.pdf import use_only_fonts_in
 
 
-@pytest.fixture(scope="module")
-def wheel(tmp_path_factory):
-    """The wheel, beside the sdist from which it is built."""
-    return built_wheel(tmp_path_factory.mktemp("dist"))
+@pytest.fixture
+def wheel(tmp_path):
+    """A wheel that is built from the checkout. The way through the sdist takes much longer."""
+    folder = tmp_path / "dist"
+    options = "--wheel", "--no-isolation", "--outdir", folder
+    run(sys.executable, "-m", "build", *options, ROOT, cwd=tmp_path)
+    (built,) = folder.glob("*.whl")
+    return built
 
 
 def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(wheel, tmp_path, monkeypatch):
@@ -51,8 +58,12 @@ def test_the_wheel_has_its_data_and_finds_it_without_the_checkout(wheel, tmp_pat
         assert b"LiberationSans-Bold" in (elsewhere / "logs.pdf").read_bytes()
 
 
-def test_the_sdist_has_the_scripts_and_workflows_that_its_tests_read(wheel):
-    (sdist,) = wheel.parent.glob("*.tar.gz")
-    with tarfile.open(sdist) as archive:
-        packed = {name.partition("/")[2] for name in archive.getnames()}
-    assert {".ci/run", ".github/workflows/tests.yml"} <= packed
+def files_packed_by(builder):
+    """Return the files of the checkout that one of hatchling's builders packs."""
+    return {Path(file.path) for file in builder(str(ROOT)).recurse_included_files()}
+
+
+def test_the_sdist_has_the_wheels_sources_and_the_scripts_that_its_tests_read():
+    packed = files_packed_by(SdistBuilder)
+    assert files_packed_by(WheelBuilder) <= packed
+    assert {ROOT / ".ci/run", ROOT / ".github/workflows/tests.yml"} <= packed
