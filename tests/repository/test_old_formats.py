@@ -2,16 +2,16 @@
 
 import ast
 
-from tests.repository.test_borders import MODULES, name, nodes
+from tests.repository.test_borders import MODULES, name, nodes_of
 
 
 def reads_format_of_a_lesson(path):
     """Return whether a module reads an attribute ``format`` that is no method of a string."""
-    called = {node.func for node in nodes(path) if isinstance(node, ast.Call)}
+    called = {call.func for call in nodes_of(path, ast.Call)}
     return any(
         node.attr == "format" and not is_constant(node.value)
-        for node in nodes(path)
-        if isinstance(node, ast.Attribute) and node not in called
+        for node in nodes_of(path, ast.Attribute)
+        if node not in called
     )
 
 

@@ -2,7 +2,7 @@
 
 import ast
 
-from tests.repository.test_borders import MODULES, name, nodes
+from tests.repository.test_borders import MODULES, name, nodes_of
 
 OPENERS = ("open", "fdopen", "TemporaryFile", "NamedTemporaryFile")
 NOT_FILES = ("raft.system.streams", "raftviz.lab.backends.zygote")
@@ -38,8 +38,8 @@ def test_every_text_stream_names_its_encoding_and_line_end():
         f"{name(path)}:{call.lineno} needs {needed}="
         for path in MODULES
         if name(path) not in NOT_FILES
-        for call in nodes(path)
-        if isinstance(call, ast.Call) and (mode := text_mode(call))
+        for call in nodes_of(path, ast.Call)
+        if (mode := text_mode(call))
         for needed in (["encoding"] if mode in ("r", "rt") else ["encoding", "newline"])
         if needed not in {keyword.arg for keyword in call.keywords}
     ]

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.repository.test_borders import MODULES, name, nodes
+from tests.repository.test_borders import MODULES, name, nodes_of
 
 MESSAGE = re.compile(r"(\.(text|headline|reason|notice|label)|^str\(error\))(\.lower\(\))?$")
 """The expressions that hold a text for the user."""
@@ -57,7 +57,7 @@ def test_no_code_decides_by_the_wording_of_a_message():
         f"{name(path)}: {ast.unparse(node)}"
         for path in MODULES
         if name(path) not in READ_FOREIGN_MESSAGES
-        for node in nodes(path)
+        for node in nodes_of(path, ast.Compare, ast.Call)
         if decides_by_wording(node)
     ]
     assert found == []
