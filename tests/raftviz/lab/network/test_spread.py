@@ -25,16 +25,16 @@ async def lab(start_lab):
 
 @pytest.fixture
 async def young_lab(start_lab):
-    """A frozen lab whose first election has just begun."""
-    lab = await start_lab(seed=7, delay_spread=SPREAD, rate=0)
+    """A frozen lab of two servers, whose first election has just begun."""
+    lab = await start_lab(seed=7, servers=2, delay_spread=SPREAD, rate=0)
     await lab.do("timeout 1\nadvance 5ms")
     return lab
 
 
 async def leaders_delays(lab):
-    """Return the milliseconds that three rounds of messages take between leader and followers."""
+    """Return the milliseconds that two rounds of messages take between leader and followers."""
     lab.events.clear()
-    await lab.do("advance 150ms")
+    await lab.do("advance 100ms")
     delays = defaultdict(set)
     for event in lab.events:
         if isinstance(sent := event.what, MessageSent):
@@ -59,15 +59,12 @@ def test_no_two_links_of_a_server_are_equal_also_after_others_join(founders, see
         assert all(-1 <= offset <= 1 for offset in offsets)
 
 
-async def test_five_servers_have_evenly_spaced_delays(lab):
-    delays = await leaders_delays(lab)
-    assert len(set(delays)) == 4
-    assert set(delays) < {7, 8.5, 10, 11.5, 13}
+async def test_founders_have_evenly_spaced_delays_and_added_servers_get_others(lab):
+    before = await leaders_delays(lab)
+    assert len(set(before)) == 4
+    assert set(before) < {7, 8.5, 10, 11.5, 13}
     assert list(active_faults(lab.view)) == []
 
-
-async def test_added_servers_get_delays_of_their_own_and_change_no_other(lab):
-    before = await leaders_delays(lab)
     await lab.do(f"thaw\nadd 6\nadd 7\n{SETTLE}")
     after = await leaders_delays(lab)
     assert len(set(after)) == 6
@@ -76,11 +73,15 @@ async def test_added_servers_get_delays_of_their_own_and_change_no_other(lab):
     assert list(active_faults(lab.view)) == []
 
 
-async def test_the_plain_delay_makes_the_links_equal_and_is_no_fault(lab):
+async def test_the_plain_delay_makes_the_links_equal_and_is_no_fault_to_remove(lab):
     await lab.do("delay 10ms")
     assert await leaders_delays(lab) == [10] * 4
     assert list(active_faults(lab.view)) == []
     assert faults_of(lab.view) == ((), ())
+
+    await lab.do("delay 1 2 20ms")
+    await remove_all_faults(lab)
+    assert await leaders_delays(lab) == [10] * 4
 
 
 @pytest.mark.parametrize("fault", ["delay 20ms", "delay leader 20ms", "delay 1 2 10ms", "cut 1 2"])
@@ -99,12 +100,6 @@ async def test_heal_restores_the_spread(lab):
     before = await leaders_delays(lab)
     await lab.do("delay leader 20ms\nheal")
     assert await leaders_delays(lab) == before
-
-
-async def test_links_that_were_made_equal_stay_so_when_faults_are_removed(lab):
-    await lab.do("delay 10ms\ndelay 1 2 20ms")
-    await remove_all_faults(lab)
-    assert await leaders_delays(lab) == [10] * 4
 
 
 async def test_a_slow_link_is_not_labelled_with_jitter(lab):
