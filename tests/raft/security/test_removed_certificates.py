@@ -20,7 +20,6 @@ from raft import (
 from raft.core.membership import Remove
 from raft.deterministic.loop import simulate
 from raft.transport import HandshakeError, Identity, connect
-from raft.transport.listener import WINDOW_SECONDS
 from raft.wire.frames import Caller
 from tests.raft.security.certificates import Certs
 from tests.raft.server.identity.hosts import THREE, StoreWithDiskIds, address, until
@@ -211,11 +210,16 @@ def test_an_overwritten_removal_locks_nobody_out(tmp_path):
     simulate(main())
 
 
-def test_a_removed_server_that_still_runs_is_logged_once_by_each_member(tmp_path, caplog):
+def test_a_removed_server_that_still_runs_is_logged_once_by_each_member(
+    tmp_path, caplog, monkeypatch
+):
+    window = 1.0
+    monkeypatch.setattr("raft.transport.listener.WINDOW_SECONDS", window)
+
     async def main():
         async with Cluster(tmp_path) as cluster:
             await cluster.members[1].remove(3)
-            await asyncio.sleep(WINDOW_SECONDS + SEVERAL_REDIALS)
+            await asyncio.sleep(window + SEVERAL_REDIALS)
 
     caplog.set_level("INFO", "raft")
     simulate(main())
