@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-import sys
 from dataclasses import replace
 
 import pytest
@@ -20,22 +17,15 @@ from raftviz.tui.recorder.film_colours import RECORDED, colours_of, translations
 from raftviz.web import film
 from raftviz.web.build import PAGE_TERMINAL
 
-# In a process of its own, because recording replaces the clock.
-RECORD = """
-import json, sys
-from raftviz.web import film
-texts = film._texts
-film._texts = lambda name: texts(name)[:2]
-names = {names!r}
-json.dump(film.{call}, sys.__stdout__)
-"""
+FILMED_STEPS = 2
 
 
-def record(call, names=("tour", "figure-8")):
-    program = RECORD.format(call=call, names=names)
-    command = [sys.executable, "-c", program]
-    done = subprocess.run(command, capture_output=True, check=True, env=os.environ | PAGE_TERMINAL)
-    return json.loads(done.stdout)
+@pytest.fixture(autouse=True)
+def _short_films_on_the_pages_terminal(monkeypatch):
+    texts = film._texts
+    monkeypatch.setattr(film, "_texts", lambda name: texts(name)[:FILMED_STEPS])
+    for name, value in PAGE_TERMINAL.items():
+        monkeypatch.setenv(name, value)
 
 
 def untranslated_colours(scenes):
@@ -47,7 +37,7 @@ def untranslated_colours(scenes):
 
 def test_the_tour_moves_at_once_and_later_steps_wait_for_the_reader(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
-    first, second, _ = record("tour(film.PHONE)")["tour"]
+    first, second, _ = film.tour(film.PHONE)["tour"]
     assert [first["id"], second["id"]] == [step.id for step in lesson.load("tour").steps[:2]]
     assert first["frames"][0][1]["size"] == second["frames"][0][1]["size"] == [55, 28]
     assert len([at for at, _ in first["frames"] if 0 < at < 500]) >= 3
@@ -67,7 +57,7 @@ def test_each_recorded_colour_has_one_translation(theme):
 @pytest.mark.thorough
 @pytest.mark.parametrize(("screen", "columns"), [("desktop", 82), ("phone", 55)])
 def test_a_lesson_opens_with_its_question_and_without_the_messages_of_its_set_up(screen, columns):
-    first, _ = record(f"lessons(names, film.LESSON_SIZES[{screen!r}])")["figure-8"]
+    first, _ = film.lessons(["tour", "figure-8"], film.LESSON_SIZES[screen])["figure-8"]
     ((_, frame),) = first["frames"]
     assert frame["size"][0] == columns
     runs = zip(frame["runs"][1::4], frame["runs"][3::4], strict=True)
@@ -82,7 +72,7 @@ def test_a_lesson_opens_with_its_question_and_without_the_messages_of_its_set_up
 
 @pytest.mark.thorough
 def test_the_quiz_and_the_challenges_of_the_core_path_have_an_opening():
-    scenes = record("lessons(names, film.LESSON_SIZES['phone'])", [part.name for part in COMPOSED])
+    scenes = film.lessons([part.name for part in COMPOSED], film.LESSON_SIZES["phone"])
     for part in COMPOSED:
         first, _ = scenes[part.name]
         assert first["id"] == part.ids[0]
@@ -93,7 +83,7 @@ def test_the_quiz_and_the_challenges_of_the_core_path_have_an_opening():
 
 @pytest.mark.thorough
 def test_the_picture_behind_any_other_link_has_no_crash():
-    (scene,) = record("cluster()")[""]
+    (scene,) = film.cluster()[""]
     ((_, frame),) = scene["frames"]
     picture = "".join("".join(text) for text in frame["runs"][3::4])
     assert "LEADER" in picture
