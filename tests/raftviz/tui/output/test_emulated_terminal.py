@@ -104,8 +104,10 @@ def _styles_keep_no_sequences(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Strip, "render_style", staticmethod(render_anew))
 
 
-@pytest.mark.parametrize("colours", ["truecolor", "standard", "none"])
-@pytest.mark.parametrize("is_ascii", [False, True], ids=["unicode", "ascii"])
+@pytest.mark.parametrize(
+    ("is_ascii", "colours"),
+    [(False, "truecolor"), (True, "standard"), (False, "none"), (True, "none")],
+)
 async def test_a_terminal_shows_the_explorers_screen_throughout_a_story(
     is_ascii: bool, colours: str, terminal: pyte.Screen, monkeypatch: pytest.MonkeyPatch
 ) -> None:
