@@ -40,26 +40,22 @@ async def test_homework_resumes_saves_before_the_proof_and_keeps_a_skipped_quest
     assert delivered == [answers.path]
 
 
-async def test_a_second_sitting_draws_the_answered_questions_as_done(answers):
+async def test_a_second_sitting_has_the_earlier_answer_and_each_new_one_is_confirmed(answers):
     answers.save({0: 2})
     async with student_of(answers.quiz(), WIDE) as student:
         assert re.search("●●○ +2/3", student.box)
-
-
-async def test_an_answer_is_chosen_and_then_confirmed(answers):
-    async with student_of(answers.quiz(), WIDE) as student:
         await student.press("a", "b")
         assert "press b again to confirm" in student.app.state.prompt.notice
         assert "confirm B" in student.box
         await student.press(*keys_of("\x1b", "[", "B") * 2)  # Down, split twice
         student.navigator.point_at(1)
-        assert answers == {}
+        assert answers == {0: 2}
         await student.press("b")
-        assert answers == {0: 1}
+        assert answers == {0: 2, 1: 1}
         await student.press("n")
         student.navigator.point_at(0)
         await student.press("n")
-    assert read_hand_in(answers.path, WEEK).answers == {0: 1, 1: 0}
+    assert read_hand_in(answers.path, WEEK).answers == {0: 2, 1: 1, 2: 0}
 
 
 @pytest.mark.thorough
