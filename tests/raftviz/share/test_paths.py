@@ -88,7 +88,7 @@ async def eavesdropper(pilot, page=""):
         yield listener
 
 
-async def test_only_the_teacher_sees_what_save_is_given_and_answers(home):
+async def test_nothing_of_save_is_sent_and_another_line_only_once_it_has_succeeded(home):
     async with student_of(LESSON, TERMINAL) as teacher, eavesdropper(teacher.pilot) as listener:
         await teacher.pilot.press(*f":save {SECRET * 3}/a")
         await listener.catch_up()
@@ -105,6 +105,12 @@ async def test_only_the_teacher_sees_what_save_is_given_and_answers(home):
         await listener.until(lambda: ": kill 5  ✓" in listener.guest.text)
         await listener.until(lambda: listener.guest.text == text_of(teacher.pilot))
         await listener.catch_up()
+
+        await teacher.pilot.press(*f":put {SECRET} 1")
+        await listener.catch_up()
+        assert f"put {SECRET} 1" in teacher.text()
+        await teacher.pilot.press("enter")
+        await listener.until(lambda: f": put {SECRET} 1" in listener.guest.text)
 
 
 @pytest.mark.thorough
@@ -134,15 +140,6 @@ async def test_no_typed_path_and_no_answer_with_one_is_sent(keys):
             shown_to_teacher += teacher.text()
         assert SECRET in shown_to_teacher
         await listener.catch_up()
-
-
-async def test_a_line_is_sent_only_once_it_has_succeeded():
-    async with student_of(LESSON, TERMINAL) as teacher, eavesdropper(teacher.pilot) as listener:
-        await teacher.pilot.press(*f":put {SECRET} 1")
-        await listener.catch_up()
-        assert f"put {SECRET} 1" in teacher.text()
-        await teacher.pilot.press("enter")
-        await listener.until(lambda: f": put {SECRET} 1" in listener.guest.text)
 
 
 @pytest.fixture
