@@ -1,4 +1,4 @@
-"""Starts the servers of any release by a fork, from a process that has imported that release.
+"""Forks the servers and clients of any release from a process that has imported that release.
 
 A rolling upgrade restarts servers a dozen times, and its clients write all the while.
 """
@@ -18,19 +18,25 @@ class ForkedServers:
     def __init__(self):
         self._by_library = {}
 
-    async def start(self, argv, environment, stderr):
-        """Run a Python file without input, and with a pipe for its output."""
+    def start(self, argv, environment, stdout, stderr):
+        """Run a Python file without input, which writes to these descriptors."""
         library = environment["PYTHONPATH"]
         if library not in self._by_library:
             self._by_library[library] = ForkServer(environment, PRELOADED)
+        with open(os.devnull, "rb") as null:
+            program = self._by_library[library].start(argv, environment, null.fileno(), stdout)
+        return ForkedProcess(program, os.dup(stderr))
+
+    async def start_with_pipe(self, argv, environment, stderr):
+        """Run a Python file without input, and with a pipe for its output."""
         reading, writing = os.pipe()
-        with open(os.devnull, "rb") as null, open(writing, "wb"):
-            program = self._by_library[library].start(argv, environment, null.fileno(), writing)
-        stdout = asyncio.StreamReader()
+        with open(writing, "wb"):
+            process = self.start(argv, environment, writing, stderr)
+        process.stdout = asyncio.StreamReader()
         await asyncio.get_running_loop().connect_read_pipe(
-            lambda: asyncio.StreamReaderProtocol(stdout), os.fdopen(reading, "rb", 0)
+            lambda: asyncio.StreamReaderProtocol(process.stdout), os.fdopen(reading, "rb", 0)
         )
-        return ForkedProcess(program, stdout, os.dup(stderr))
+        return process
 
     def close(self):
         for fork_server in self._by_library.values():
@@ -38,12 +44,16 @@ class ForkedServers:
 
 
 class ForkedProcess:
-    """The part of ``asyncio.subprocess.Process`` that a ``RealCluster`` uses."""
+    """The part of ``asyncio.subprocess.Process`` that a cluster of the tests uses."""
 
-    def __init__(self, program, stdout, log):
+    def __init__(self, program, log):
         self.pid = program.pid
-        self.stdout = stdout
+        self.stdout = None
         self._status = asyncio.create_task(asyncio.to_thread(_log_until_exit, program, log))
+
+    @property
+    def returncode(self):
+        return self._status.result() if self._status.done() else None
 
     async def wait(self):
         return await asyncio.shield(self._status)
