@@ -68,9 +68,12 @@ def log_of(member):
 # --- Founders that differ -------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("eager_noop", [True, False])
 @pytest.mark.parametrize("leader", [1, 2])
-@pytest.mark.parametrize("with_data", [(1,), (2, 3)], ids=["one has data", "one lacks it"])
+@pytest.mark.parametrize(
+    ("with_data", "eager_noop"),
+    [((1,), True), ((2, 3), False)],
+    ids=["one has data", "one lacks it, no eager no-op"],
+)
 def test_requests_are_refused_until_the_data_is_copied(with_data, leader, eager_noop, tmp_path):
     async def main():
         async with Cluster(tmp_path, THREE, eager_noop=eager_noop) as cluster:

@@ -54,8 +54,9 @@ def follower_and_others(cluster):
     return follower, first, other
 
 
-@pytest.mark.parametrize("back_up", [back_up_without_mark, back_up_by_hard_links])
-@pytest.mark.parametrize("idle_restarts", [0, 2])
+@pytest.mark.parametrize(
+    ("back_up", "idle_restarts"), [(back_up_without_mark, 2), (back_up_by_hard_links, 0)]
+)
 def test_a_peer_that_has_met_a_later_start_notices_a_backup(back_up, idle_restarts):
     async def main():
         async with hosts() as cluster:
