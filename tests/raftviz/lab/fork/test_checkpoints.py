@@ -140,14 +140,10 @@ async def test_a_borrowed_history_keeps_its_numbers_around_warnings_of_the_lab()
     async with after("wait 500ms\nfreeze") as (lab, _):
         lab._current.laboratory.warn("a replay does not repeat this")
         await give(lab, ("thaw", *LECTURE))
-        for expected in ("kill 2", "restart 1"):
-            text, replayed = await undo(lab)
-            assert (text, replayed < replayer.MARK_EVENTS) == (expected, True)
+        await check_two_undos(lab)
         assert recorded_numbers(lab._current) == [
             *range(1, lab._current.handle.stream.sequence + 1)
         ]
-        original, *forks = map(cluster_events, await clusters_of(lab))
-        assert [original[: len(fork)] for fork in forks] == forks
 
 
 @pytest.mark.thorough
@@ -190,34 +186,34 @@ async def undo(lab):
     return change.text, lab._current.laboratory._events.count - ready.get(lab._current, 0)
 
 
+async def check_two_undos(lab):
+    """Undo the last two changes of a lecture. Each fork is quick, and a prefix of the original."""
+    assert len(await kept(lab)) == checkpoints.MAX_TOTAL_WITH_PROCESSES
+    for expected in ("kill 2", "restart 1"):
+        text, replayed = await undo(lab)
+        assert text == expected
+        assert replayed < replayer.MARK_EVENTS
+    clusters = await clusters_of(lab)
+    numbers = [event.sequence for cluster in clusters for event in cluster]
+    assert numbers == [*range(1, len(numbers) + 1)]
+    original, *forks = map(cluster_events, clusters)
+    for fork in forks:
+        assert fork == original[: len(fork)]
+
+
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "commands",
     [
-        LECTURE,
-        *(
-            pytest.param(commands, marks=pytest.mark.thorough)
-            for commands in (
-                (*LECTURE, "kill 2", "kill 2", "status"),  # these change nothing
-                ("wait 2s", "kill 1", "wait 1s\nfreeze", "restart 1", "kill 2", "thaw", "wait 1s"),
-                (*LECTURE[:-2], "wait 10ms\nkill 2\nwait 2s\nfreeze"),
-            )
-        ),
+        (*LECTURE, "kill 2", "kill 2", "status"),  # these change nothing
+        ("wait 2s", "kill 1", "wait 1s\nfreeze", "restart 1", "kill 2", "thaw", "wait 1s"),
+        (*LECTURE[:-2], "wait 10ms\nkill 2\nwait 2s\nfreeze"),
     ],
 )
 async def test_undo_of_the_last_two_changes_replays_next_to_nothing(commands):
     async with after() as (lab, _):
         await give(lab, commands)
-        assert len(await kept(lab)) == checkpoints.MAX_TOTAL_WITH_PROCESSES
-        for expected in ("kill 2", "restart 1"):
-            text, replayed = await undo(lab)
-            assert text == expected
-            assert replayed < replayer.MARK_EVENTS
-        clusters = await clusters_of(lab)
-        numbers = [event.sequence for cluster in clusters for event in cluster]
-        assert numbers == [*range(1, len(numbers) + 1)]
-        original, *forks = map(cluster_events, clusters)
-        for fork in forks:
-            assert fork == original[: len(fork)]
+        await check_two_undos(lab)
 
 
 @pytest.mark.parametrize(

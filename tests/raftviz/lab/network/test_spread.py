@@ -84,16 +84,16 @@ async def test_the_plain_delay_makes_the_links_equal_and_is_no_fault_to_remove(l
     assert await leaders_delays(lab) == [10] * 4
 
 
-@pytest.mark.parametrize("fault", ["delay 20ms", "delay leader 20ms", "delay 1 2 10ms", "cut 1 2"])
-async def test_removing_a_fault_restores_the_spread(lab, fault):
+async def test_removing_a_fault_restores_the_spread(lab):
     before = await leaders_delays(lab)
-    await lab.do(fault)
-    (active,) = active_faults(lab.view)
-    await lab.do("\n".join(active.remedies))
-    assert await leaders_delays(lab) == before
-    await lab.do(fault)
-    await remove_all_faults(lab)
-    assert await leaders_delays(lab) == before
+    for fault in "delay 1 2 10ms", "cut 1 2", "delay leader 20ms", "delay 20ms":
+        await lab.do(fault)
+        (active,) = active_faults(lab.view)
+        await lab.do("\n".join(active.remedies))
+        assert await leaders_delays(lab) == before, fault
+        await lab.do(fault)
+        await remove_all_faults(lab)
+        assert await leaders_delays(lab) == before, fault
 
 
 async def test_heal_restores_the_spread(lab):
