@@ -121,6 +121,11 @@ async def five(start_lab):
     return lab
 
 
+@pytest.fixture
+def _short_wait_for_a_change(monkeypatch):
+    monkeypatch.setattr("raftviz.lab.commands.members.CHANGE_SECONDS", 1.0)
+
+
 async def test_members_makes_one_joint_change_and_ends_no_process(five):
     before = len(five.events_of(ConfigurationChanged))
     assert await five.do("members 5 4 3 by force") == "the voters are S3, S4 and S5 now"
@@ -134,6 +139,7 @@ async def test_members_makes_one_joint_change_and_ends_no_process(five):
     assert list(five.view.servers) == [2, 3, 4, 5]
 
 
+@pytest.mark.usefixtures("_short_wait_for_a_change")
 async def test_remove_ends_a_server_whose_addition_was_overwritten(five):
     await five.do("kill 2 3")
     assert (await five.do("add 6 as learner")).startswith("it is not known whether S6 is a member")
@@ -149,6 +155,7 @@ async def test_members_leaves_other_learners_alone_and_hands_over_the_leadership
     assert await five.leader() in (3, 4)
 
 
+@pytest.mark.usefixtures("_short_wait_for_a_change")
 async def test_members_refuses_what_it_cannot_do(five):
     assert await five.refused("members 1 2 3") == "the voters are S1, S2 and S3 already"
     assert (await five.refused("members 1 9")).startswith("there is no S9")
