@@ -3,7 +3,6 @@
 import asyncio
 import json
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 
@@ -11,17 +10,10 @@ from raftviz.api.lab import Answer
 from raftviz.lesson import load, names
 from raftviz.lesson.quiz.questions import compose, eligible
 from raftviz.lesson.saved_progress import LessonProgress, ProgressStore
-from raftviz.lesson.watched_run import WatchedRun
 from raftviz.model.events import Event, Warned
 from raftviz.model.screen_parts import ScreenPart
-from raftviz.presenter.audience import poll_of
-from raftviz.presenter.guides.classroom import class_guide
-from raftviz.presenter.guides.guide import LessonGuide
 from raftviz.presenter.pages.box import Box, paginate
-from raftviz.presenter.sheet import LessonSheet
 from raftviz.presenter.sheet_json import encode_sheet
-from raftviz.presenter.stages import Reading, Stage, heading_of
-from raftviz.viewer.screen import ScreenState
 from tests.gallery.student import student_of
 from tests.raftviz.presenter import test_guidance
 from tests.raftviz.tui.harness import NARROW
@@ -38,10 +30,6 @@ STEP = replace(
 )
 LESSON = replace(test_guidance.LESSON, steps=(STEP, replace(STEP, id="again")))
 BOX_AT_80X24 = Box(80, 7)
-GUIDES = {
-    "reader": lambda: LessonGuide("lesson"),
-    "class": lambda: class_guide(SimpleNamespace(state=ScreenState())),
-}
 
 
 def revealed_in(sheet, poll):
@@ -49,15 +37,16 @@ def revealed_in(sheet, poll):
     pages = paginate(sheet, BOX_AT_80X24).pages
     all_rows = [row for page in pages for row in (*page.left, *page.right)]
     rows = [row for row in all_rows if row.letter]
+    encoded = json.dumps(encode_sheet(sheet))
     is_marked = {
         "terminal": any("✓" in row.runs[0].text for row in rows),
-        "page": '"mark": "right"' in json.dumps(encode_sheet(sheet)),
+        "page": '"mark": "right"' in encoded,
         "screen reader": any(line[1:].startswith(" is right:") for line in sheet.spoken_lines),
         "poll": poll is not None and poll.answer is not None,
     }
     texts = {
         "terminal": "".join(run.text for row in all_rows for run in row.runs),
-        "page": json.dumps(encode_sheet(sheet)),
+        "page": encoded,
         "screen reader": " ".join(sheet.spoken_lines),
     }
     naming = {medium for medium, text in texts.items() if "The answer is" in text}
@@ -69,42 +58,6 @@ EVERYWHERE = {"terminal", "page", "screen reader", "poll"}
 
 def revealed_to(student):
     return revealed_in(student.navigator.sheet, student.navigator.poll)
-
-
-def stages_when_skipping(lesson, index, guide, guess):
-    """Guess, and skip the task, which has no solution. Yield each stage, its sheet and its poll."""
-    lesson = replace(lesson, steps=tuple(replace(step, solution=()) for step in lesson.steps))
-    run = WatchedRun(lesson, None, None)
-    run.start_at(index)
-    guide.flow.enter(run, index)
-    while True:
-        view = guide.flow.view(run)
-        parts = guide.parts(run.step, view.stage, Reading(answer=view.answer))
-        sheet = LessonSheet(heading_of(run.step, view.stage, view.answer), **parts._asdict())
-        yield view.stage, sheet, poll_of(run.step.question, view.poll)
-        if view.stage is Stage.CHOICES and view.answer != guess:
-            guide.flow.choose(run, guess)
-        elif not guide.flow.advance(run):
-            return
-
-
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize("mode", GUIDES)
-def test_no_prediction_is_revealed_before_its_task_is_skipped(mode):
-    checked = 0
-    for lesson in map(load, names()):
-        for index, step in enumerate(lesson.steps):
-            for guess in (None, 0) if step.has_prediction else ():
-                stages = list(stages_when_skipping(lesson, index, GUIDES[mode](), guess))
-                verdict = [stage for stage, _, _ in stages].index(Stage.VERDICT)
-                assert stages[verdict - 1][0] is Stage.TASK
-                for stage, sheet, poll in stages[:verdict]:
-                    assert not revealed_in(sheet, poll), (step.id, stage)
-                    assert step.question.why[:40] not in sheet.text, (step.id, stage)
-                    assert sheet.title != step.title or stage is Stage.TEXT, (step.id, stage)
-                assert revealed_in(*stages[verdict][1:]) == EVERYWHERE, step.id
-                checked += 1
-    assert checked > 200
 
 
 @pytest.mark.parametrize("name", [slow(name) for name in names()])

@@ -3,6 +3,7 @@
 import json
 from dataclasses import replace
 from types import SimpleNamespace
+from typing import NamedTuple
 
 import pytest
 
@@ -11,6 +12,7 @@ from raftviz.lesson import library, load, names
 from raftviz.lesson.homework import SavedAnswers
 from raftviz.lesson.secrecy import Secret
 from raftviz.lesson.watched_run import WatchedRun
+from raftviz.model.poll import Poll
 from raftviz.model.screen_parts import ScreenPart
 from raftviz.presenter.audience import poll_of, teach_command
 from raftviz.presenter.composition import sheet_of
@@ -19,13 +21,14 @@ from raftviz.presenter.guides.guide import LessonGuide
 from raftviz.presenter.guides.homework import challenges_guide
 from raftviz.presenter.hiding import secrets_in
 from raftviz.presenter.presentation import presentation_of
+from raftviz.presenter.sheet import LessonSheet
 from raftviz.presenter.sheet_json import encode_sheet
 from raftviz.presenter.situation import ReaderSituation
-from raftviz.presenter.stages import Stage
+from raftviz.presenter.stages import Stage, heading_of
 from raftviz.viewer.screen import ScreenState
 from tests.gallery.student import student_of
 from tests.raftviz.lesson.test_challenges import WEEK
-from tests.raftviz.presenter.test_predictions import revealed_in
+from tests.raftviz.presenter.test_predictions import EVERYWHERE, revealed_in
 from tests.raftviz.tui.harness import WIDE
 from tests.support.fake_lab import FakeLab
 
@@ -36,32 +39,58 @@ GUIDES = {
 SHOWN_BY_ANY_EXPLORER = {ScreenPart.FAULTS, ScreenPart.CAPTION_TEXT, ScreenPart.NEXT_STEP}
 
 
-def situations_when_skipping(lesson, make_guide):
-    """Yield each stage of each step, for a student who guesses and then skips the task."""
-    lesson = replace(lesson, steps=tuple(replace(step, solution=()) for step in lesson.steps))
-    for index in range(len(lesson.steps)):
-        state = ScreenState()
-        guide = make_guide(state)
-        run = WatchedRun(lesson, FakeLab(), state.view)
-        run.start_at(index)
-        guide.flow.enter(run, index)
-        situation = ReaderSituation(
-            run=run,
-            guide=guide,
-            state=state,
-            error=None,
-            hint=None,
-            next_lesson=None,
-            is_finished=False,
-            is_scene_due=False,
-            awaits_second_press=False,
+class Sight(NamedTuple):
+    """What a student is shown at one stage of a step, and what must be withheld there."""
+
+    stage: Stage
+    heading: str
+    sheet: LessonSheet
+    poll: Poll | None
+    hidden: frozenset[ScreenPart]
+    secrets: frozenset[Secret]
+
+    @classmethod
+    def of(cls, situation):
+        step, view = situation.run.step, situation.view
+        return cls(
+            situation.stage,
+            heading_of(step, view.stage, view.answer),
+            sheet_of(situation, can_go_back=True),
+            poll_of(step.question, view.poll) if step.question else None,
+            presentation_of(situation).hidden,
+            secrets_in(situation.stage, situation.run),
         )
-        while True:
-            yield situation
-            if situation.stage is Stage.CHOICES and situation.view.answer is None:
-                guide.flow.choose(run, 0)
-            elif not guide.flow.advance(run):
-                break
+
+
+def situations_when_skipping(lesson, index, make_guide, guess=0):
+    """Yield each stage of a step, for a student who guesses and then skips the task."""
+    lesson = replace(lesson, steps=tuple(replace(step, solution=()) for step in lesson.steps))
+    state = ScreenState()
+    guide = make_guide(state)
+    run = WatchedRun(lesson, FakeLab(), state.view)
+    run.start_at(index)
+    guide.flow.enter(run, index)
+    situation = ReaderSituation(
+        run=run,
+        guide=guide,
+        state=state,
+        error=None,
+        hint=None,
+        next_lesson=None,
+        is_finished=False,
+        is_scene_due=False,
+        awaits_second_press=False,
+    )
+    while True:
+        yield situation
+        if situation.stage is Stage.CHOICES and situation.view.answer != guess:
+            guide.flow.choose(run, guess)
+        elif not guide.flow.advance(run):
+            return
+
+
+def sights_when_skipping(lesson, index, mode, guess):
+    return list(map(Sight.of, situations_when_skipping(lesson, index, GUIDES[mode], guess)))
 
 
 def media_with(text, sheet):
@@ -82,38 +111,62 @@ def media_with(text, sheet):
         "phone": "".join(leaves(node) for block in blocks for node in block["nodes"]),
         "screen reader": "".join(sheet.spoken_lines),
     }
-    return {name for name, shown in media.items() if text and letters(text)[:60] in letters(shown)}
+    beginning = letters(text)[:60]
+    return {name for name, shown in media.items() if text and beginning in letters(shown)}
+
+
+def check_secrets_are_kept(step, sight):
+    place = step.id, sight.stage
+    hides_something = not sight.hidden.isdisjoint(SHOWN_BY_ANY_EXPLORER)
+    assert (ScreenPart.EVENTS in sight.hidden) == hides_something, place
+    if Secret.ANSWER in sight.secrets:
+        assert not revealed_in(sight.sheet, sight.poll), place
+        assert not media_with(step.question.why, sight.sheet), place
+    if sight.secrets & {Secret.ANSWER, Secret.FAULTS}:
+        assert not media_with(step.explanation, sight.sheet), place
+
+
+def check_prediction_is_revealed_only_after_its_task(step, sights):
+    verdict = [sight.stage for sight in sights].index(Stage.VERDICT)
+    assert sights[verdict - 1].stage is Stage.TASK, step.id
+    for sight in sights[:verdict]:
+        place = step.id, sight.stage
+        assert not revealed_in(sight.sheet, sight.poll), place
+        assert step.question.why[:40] not in sight.sheet.text, place
+        assert sight.heading != step.title or sight.stage is Stage.TEXT, place
+    assert revealed_in(sights[verdict].sheet, sights[verdict].poll) == EVERYWHERE, step.id
 
 
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("mode", GUIDES)
 def test_no_stage_of_a_built_in_lesson_shows_a_secret(mode):
     kept, told = set(), set()
+    predictions = 0
     for lesson in map(load, names()):
-        for situation in situations_when_skipping(lesson, GUIDES[mode]):
-            step = situation.run.step
-            place = lesson.name, step.id, situation.stage
-            secrets = secrets_in(situation.stage, situation.run)
-            sheet = sheet_of(situation, can_go_back=True)
-            presentation = presentation_of(situation)
-            hides_something = not presentation.hidden.isdisjoint(SHOWN_BY_ANY_EXPLORER)
-            assert (ScreenPart.EVENTS in presentation.hidden) == hides_something, place
-            if Secret.ANSWER in secrets:
-                assert not revealed_in(sheet, poll_of(step.question, situation.view.poll)), place
-                assert not media_with(step.question.why, sheet), place
-            if secrets & {Secret.ANSWER, Secret.FAULTS}:
-                assert not media_with(step.explanation, sheet), place
-            kept |= secrets
-            told |= media_with(step.explanation, sheet)
+        for index, step in enumerate(lesson.steps):
+            sights = sights_when_skipping(lesson, index, mode, guess=0)
+            for sight in sights:
+                check_secrets_are_kept(step, sight)
+                kept |= sight.secrets
+                told |= media_with(step.explanation, sight.sheet)
+            if step.has_prediction:
+                without_guess = sights_when_skipping(lesson, index, mode, guess=None)
+                check_prediction_is_revealed_only_after_its_task(step, sights)
+                check_prediction_is_revealed_only_after_its_task(step, without_guess)
+                predictions += 1
     assert kept == set(Secret) - {Secret.SPOILERS}
     assert told == {"terminal", "phone", "screen reader"}
+    assert predictions > 100
 
 
 def test_homework_explains_no_built_in_challenge_that_is_skipped(tmp_path):
     answers = SavedAnswers(HandIn(WEEK, "alice"), tmp_path)
     quiz = answers.quiz()
-    situations = situations_when_skipping(quiz, lambda state: challenges_guide(quiz, answers))
-    assert [situation.stage for situation in situations] == [Stage.TASK] * len(quiz.steps)
+    for index in range(len(quiz.steps)):
+        situations = situations_when_skipping(
+            quiz, index, lambda _: challenges_guide(quiz, answers)
+        )
+        assert [situation.stage for situation in situations] == [Stage.TASK]
 
 
 @pytest.mark.parametrize("code", ["week4.challenges", "week3.q2.v1"])
