@@ -71,8 +71,7 @@ def viewer_of(lab, events):
     return state, travel
 
 
-async def check_every_stop(lab, events):
-    live = live_pictures(events)
+async def check_every_stop(lab, events, live):
     state, travel = viewer_of(lab, events)
     for back, forward in (travel.earlier, travel.later), (travel.previous_mark, travel.next_mark):
         state.prompt.notice = ""
@@ -91,28 +90,8 @@ async def check_every_stop(lab, events):
         travel.leave()
 
 
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize("seed", few(SEEDS, 3))
-async def test_each_stop_of_the_keys_shows_the_live_picture(seed):
-    commands = [*random_commands(seed), "thaw\nkill leader\nwait 700ms\nfreeze"]
-    async with played(seed, commands) as (lab, events):
-        await check_every_stop(lab, events)
-
-
-@pytest.mark.thorough
-async def test_each_stop_in_a_recording_shows_the_live_picture(tmp_path):
-    path = tmp_path / "run.raftviz"
-    async with played(1, random_commands(1), record=Trusted(path)) as (_, events):
-        pass
-    await check_every_stop(await RecordedLab.open(path), events)
-
-
-@pytest.mark.thorough_variants
-@pytest.mark.parametrize("seed", few(SEEDS, 3))
-async def test_a_click_on_the_timeline_shows_the_live_picture(seed):
-    size = NARROW if seed % 2 else WIDE  # one row, or a row for each server
-    async with played(seed, random_commands(seed)) as (lab, events), explorer(lab, size) as pilot:
-        live = live_pictures(events)
+async def check_clicks_on_timeline(lab, events, live, size):
+    async with explorer(lab, size) as pilot:
         app = pilot.app
         app.state.fold(events, 0.0)
         app.travel.add_events(events)
@@ -127,6 +106,25 @@ async def test_a_click_on_the_timeline_shows_the_live_picture(seed):
             assert picture_of(app.state.past) == live.get(app.travel.position)
             stops.add(app.travel.position)
         assert len(stops) > CLICKS // 2
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("seed", few(SEEDS, 3))
+async def test_each_stop_of_the_keys_and_each_click_shows_the_live_picture(seed):
+    size = NARROW if seed % 2 else WIDE  # a timeline of one row, or of a row for each server
+    commands = [*random_commands(seed), "thaw\nkill leader\nwait 700ms\nfreeze"]
+    async with played(seed, commands) as (lab, events):
+        live = live_pictures(events)
+        await check_every_stop(lab, events, live)
+        await check_clicks_on_timeline(lab, events, live, size)
+
+
+@pytest.mark.thorough
+async def test_each_stop_in_a_recording_shows_the_live_picture(tmp_path):
+    path = tmp_path / "run.raftviz"
+    async with played(1, random_commands(1), record=Trusted(path)) as (_, events):
+        pass
+    await check_every_stop(await RecordedLab.open(path), events, live_pictures(events))
 
 
 AT_ONE_TIME = ["timeout 1", "kill 2", "kill 3", "freeze", "advance 1ms"]
