@@ -220,11 +220,15 @@ def random_actions(seed, count=25):
 
 
 REST = "wait 700ms"
-LED = f"timeout 1; {REST}"
+"""Long enough for an election timeout and the election, or for a stall."""
+ROUNDS = "wait 150ms"
+"""Long enough for a leader's messages to reach everyone, and for the commit to follow."""
+LED = f"timeout 1; {ROUNDS}"
 STORY = (
-    f"wait 1ms; timeout 2 3; {REST}; {LED}; put x 1; {REST}; kill 1; {REST}; restart 1; {REST}; "
-    f"{LED}; partition 1 2 | 3 4 5; timeout 3; {REST}; put x 2 @1 &; wait 100ms; put x 3 @3; "
-    f"{REST}; heal; {REST}; cut 1 2; {REST}; kill 1 2 3; {REST}"
+    f"wait 1ms; timeout 2 3; {REST}; {LED}; put x 1; {ROUNDS}; kill 1; {REST}; "
+    f"restart 1; {ROUNDS}; {LED}; partition 1 2 | 3 4 5; timeout 3; {REST}; "
+    f"put x 2 @1 &; wait 100ms; put x 3 @3; {ROUNDS}; heal; {ROUNDS}; "
+    f"cut 1 2; {REST}; kill 1 2 3; {REST}"
 )
 
 
