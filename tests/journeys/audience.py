@@ -104,11 +104,24 @@ class Audience:
     def press(self, *keys):
         """Press keys by their names in the manual. One that starts with ":" is a whole command."""
         for key in keys:
-            if key.startswith(":"):
-                self._enter_command(key.removeprefix(":"))
-            else:
-                self._strike(key)
+            self._give(key)
             self._look(FRAME)
+
+    def skip(self, *keys, until=None):
+        """Press keys, and keep only the last picture. After each, wait ``until`` a condition."""
+        for key in keys:
+            self._give(key)
+            self.pass_time(FRAME)
+            if until is not None:
+                self.recorder.wait_until(until)
+                self.pass_time(FRAME)
+        self._keep_picture(FRAME)
+
+    def _give(self, key):
+        if key.startswith(":"):
+            self._enter_command(key.removeprefix(":"))
+        else:
+            self._strike(key)
 
     def _enter_command(self, text):
         """Paste a command, because the screen would be redrawn for each typed character."""
@@ -135,7 +148,7 @@ class Audience:
         while self.now < start + seconds:
             is_at_rest = self.now >= start + ATTENTION
             interval, tick = (GLANCE, TICK_AT_REST) if is_at_rest else (FRAME, TICK)
-            self._pass(interval, tick)
+            self.pass_time(interval, tick)
             has_ended = self.now >= start + seconds
             has_dialog = len(self.recorder.explorer.screen_stack) > 1
             if has_ended or has_dialog or self._content() != drawn:
@@ -149,6 +162,11 @@ class Audience:
         state = self.state
         sheet = None if self.lesson is None else self.lesson.sheet
         return state.redraw_key, state.time_key, state.view.sequence, sheet
+
+    def pass_time(self, seconds, tick=TICK):
+        """Let time pass, and keep no picture."""
+        for _ in range(round(seconds / tick)):
+            self.recorder.advance(tick)
 
     def look_after(self, seconds):
         """Let time pass, and keep only the last picture."""
@@ -172,13 +190,21 @@ class Audience:
     def next(self, key="n"):
         """Press next in free play, and return the caption at which the picture holds."""
         self.press(key)
-        workers = self.recorder.explorer.workers
         deadline = self.now + LONGEST_WAIT
-        while any(worker.group in ("story", "travel") for worker in workers):
+        while not self._is_at_stop():
             assert self.now < deadline, f"expected a stop:\n{self.picture.text}"
             self._look(FRAME)
         self._look(FRAME)
         return self.picture.caption
+
+    def skip_to_stop(self, key="n"):
+        """Do as ``next`` does, but keep no picture on the way."""
+        self.skip(key, until=self._is_at_stop)
+        return self.picture.caption
+
+    def _is_at_stop(self):
+        workers = self.recorder.explorer.workers
+        return not any(worker.group in ("story", "travel") for worker in workers)
 
     def since(self, time):
         return [picture for picture in self.pictures if picture.time > time]
@@ -198,12 +224,8 @@ class Audience:
         return "\n".join(f"{next(run).time:6.1f}  {caption}" for caption, run in runs)
 
     def _look(self, seconds):
-        self._pass(seconds)
+        self.pass_time(seconds)
         self._keep_picture(seconds)
-
-    def _pass(self, seconds, tick=TICK):
-        for _ in range(round(seconds / tick)):
-            self.recorder.advance(tick)
 
     def _keep_picture(self, seconds):
         self.cells = self.recorder.screen()

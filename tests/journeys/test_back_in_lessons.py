@@ -14,20 +14,19 @@ CLASSROOM = 120, 30
 SHARE_OF_BACK = 0.3
 
 
-def settle(audience):
-    def is_at_rest():
-        explorer = audience.recorder.explorer
-        panel = explorer.panels.lesson_panel
-        is_working = any(worker.node is panel for worker in explorer.workers)
-        return not (is_working or audience.state.lesson.is_setting_up)
+def is_at_rest(audience):
+    explorer = audience.recorder.explorer
+    panel = explorer.panels.lesson_panel
+    is_working = any(worker.node is panel for worker in explorer.workers)
+    return not (is_working or audience.state.lesson.is_setting_up)
 
-    audience.wait_until(is_at_rest)
+
+def settle(audience):
+    audience.wait_until(lambda: is_at_rest(audience))
 
 
 def press(audience, *keys):
-    for key in keys:
-        audience.press(key)
-        settle(audience)
+    audience.skip(*keys, until=lambda: is_at_rest(audience))
 
 
 def seen(audience):

@@ -15,7 +15,7 @@ def three_servers(**settings):
 def stops_until_answered(audience):
     stops = [audience.picture.caption]
     while any(operation.outcome is None for operation in audience.state.view.operations):
-        stops.append(audience.next())
+        stops.append(audience.skip_to_stop())
     return stops
 
 
@@ -32,10 +32,12 @@ def why(audience):
 
 def test_a_lost_reply_its_retry_and_the_duplicate_are_stops():
     with three_servers() as audience:
-        audience.press(*ELECTED, ":put x 1 once", ":advance 100ms", ":cut 1 -> client")
+        audience.skip(*ELECTED, ":put x 1 once", ":advance 100ms", ":cut 1 -> client")
         audience.press(":put x 2 once")
-        audience.next()
-        assert audience.next().startswith("S1's reply to the client is lost: put x=2 took effect")
+        audience.skip_to_stop()
+        assert audience.skip_to_stop().startswith(
+            "S1's reply to the client is lost: put x=2 took effect"
+        )
         audience.press(":heal")
         _, *stops = stops_until_answered(audience)
         assert headlines(stops)[-3:] == [
@@ -49,7 +51,7 @@ def test_a_lost_reply_its_retry_and_the_duplicate_are_stops():
 
 def test_a_redirect_has_a_caption_and_a_rule_but_costs_no_press():
     with three_servers() as audience:
-        audience.press(*ELECTED, ":put x 1 via 2")
+        audience.skip(*ELECTED, ":put x 1 via 2")
         assert "leader = S1  ►  ask S1" in why(audience)
         assert headlines(stops_until_answered(audience)) == [
             "S2 redirects the client to S1",
@@ -61,7 +63,7 @@ def test_a_redirect_has_a_caption_and_a_rule_but_costs_no_press():
 @pytest.mark.thorough
 def test_a_new_request_ends_the_caption_of_the_old_one():
     with three_servers() as audience:
-        audience.press(*ELECTED, ":delay client 30ms", ":put x 1 @2")
+        audience.skip(*ELECTED, ":delay client 30ms", ":put x 1 @2")
         assert stops_until_answered(audience)[-1].startswith("put x=1 failed")
         audience.press(":put x 1")
         assert "failed" not in audience.picture.caption
@@ -70,7 +72,7 @@ def test_a_new_request_ends_the_caption_of_the_old_one():
 @pytest.mark.thorough
 def test_a_write_that_waits_out_an_election_has_only_the_elections_stops():
     with three_servers() as audience:
-        audience.press(*ELECTED, ":kill 1", ":put x 1")
+        audience.skip(*ELECTED, ":kill 1", ":put x 1")
         stops = stops_until_answered(audience)
         assert len([stop for stop in stops if "the client" in stop.lower()]) <= 1
 
@@ -85,6 +87,6 @@ def test_a_write_that_waits_out_an_election_has_only_the_elections_stops():
 )
 def test_a_lease_read_says_whether_there_was_a_lease(check_quorum, reason, rule):
     with three_servers(check_quorum=check_quorum) as audience:
-        audience.press(*ELECTED, ":get x lease")
+        audience.skip(*ELECTED, ":get x lease")
         assert reason in stops_until_answered(audience)[-1]
         assert rule in why(audience)

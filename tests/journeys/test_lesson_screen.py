@@ -95,6 +95,7 @@ def test_the_narrative_dims_with_the_experiment_and_the_explanation_stands_alone
         assert colour_of_narrative() == at_question
         assert not audience.picture.shows("y why")
         audience.press("n")
+        audience.wait_until(lambda: audience.run.goal_met)
         audience.wait_for("n verdict.*y why")
         assert colour_of_narrative() != at_question
         audience.press("n", "n")
@@ -110,7 +111,7 @@ def test_a_new_step_closes_the_panel_that_the_reader_has_opened():
     with audience_of_lesson(CLASSROOM, load("figure-8")) as audience:
         audience.press("y")
         assert audience.picture.shows(r"Why\?")
-        audience.press("j", "2", "Enter")
+        audience.skip("j", "2", "Enter")
         audience.wait_for("2/8")
         assert not audience.picture.shows(r"Why\?")
 

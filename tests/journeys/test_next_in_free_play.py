@@ -15,7 +15,7 @@ def headlines(captions):
 
 
 def presses(audience, key, count):
-    return [audience.next(key) for _ in range(count)]
+    return [audience.skip_to_stop(key) for _ in range(count)]
 
 
 @pytest.mark.thorough_variants
@@ -30,7 +30,7 @@ def test_back_revisits_each_stop_and_next_leads_into_the_present(forward, back):
         audience.next(back)
         assert audience.picture.shows("nothing earlier is recorded")
         left_at = audience.now
-        assert presses(audience, forward, 5) == stops
+        assert [audience.next(forward) for _ in stops] == stops
         assert audience.state.past is None
         moving = {
             picture.text for picture in audience.since(left_at) if "◄ replay" in picture.header

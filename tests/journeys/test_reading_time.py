@@ -128,8 +128,8 @@ def test_each_win_shows_its_count_and_no_caption_flashes(case):
 def test_a_denied_vote_is_seen_on_the_voter_and_in_the_caption():
     with audience_of(SMALL, seed=3, rate=0.0, servers=3) as audience:
         audience.wait_until(lambda: audience.state.view.servers)
-        audience.press(":timeout 1", ":advance 45ms", ":isolate 3", ":put x 1", ":advance 25ms")
-        audience.press(":kill 1", ":heal", ":timeout 3", ":rate auto")
+        audience.skip(":timeout 1", ":advance 45ms", ":isolate 3", ":put x 1", ":advance 25ms")
+        audience.skip(":kill 1", ":heal", ":timeout 3", ":rate auto")
         audience.wait_for("denied S3", "S2 denies S3 its vote")
 
 

@@ -36,7 +36,10 @@ def test_homework_shows_all_logs_or_names_the_key_that_does(kind, tmp_path):
 
 
 def go_to_tours_end(audience):
-    audience.recorder.loop.call_soon(audience.lesson.open_step, len(audience.run.lesson.steps) - 1)
+    last = len(audience.run.lesson.steps) - 1
+    audience.recorder.loop.call_soon(audience.lesson.open_step, last)
+    audience.wait_until(lambda: audience.run.index == last and audience.run.ready)
+    audience.wait_until(lambda: not audience.lesson.guide.playback.is_playing)
     audience.wait_for("The repair +■ ended")
 
 

@@ -15,7 +15,7 @@ OVERTAKEN = (
 )
 RESENT = (
     *(*LAGGARD, ":hold sent InstallSnapshot 1 -> 3"),
-    *(":step until s3.applied == 2 && size(messages) == 0", ":release all"),
+    *(":step until s3.applied == 2 && size(messages) == 1", ":release all"),
 )
 
 
@@ -35,6 +35,6 @@ RESENT = (
 )
 def test_an_outcome_has_a_stop_a_caption_and_a_rule(commands, caption, rule):
     with three_servers() as audience:
-        audience.press(*ELECTED, *commands)
-        assert caption in audience.next()
+        audience.skip(*ELECTED, *commands)
+        assert caption in audience.skip_to_stop()
         assert rule in " ".join(why(audience).split())

@@ -75,8 +75,7 @@ def contested(size):
             ("put x 3 @3", lambda view: len(view.operations) == 2),
             ("step until s5.commit == 3", lambda view: view.servers[5].commit_index == 3),
         ]:
-            for part in command.split("; "):
-                audience.press(f":{part}")
+            audience.skip(*(f":{part}" for part in command.split("; ")))
             audience.wait_until(lambda outcome=outcome: outcome(audience.state.view))
         audience.state.animation.enabled = True
         audience.wait_for(LINE)

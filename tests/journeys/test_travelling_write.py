@@ -35,7 +35,7 @@ def cluster_of(audience):
 def elect(audience, *then):
     """Make S1 the leader in frozen time, and run further commands."""
     audience.wait_until(lambda: audience.state.view.servers)
-    audience.press(":timeout 1", ":advance 100ms", *then)
+    audience.skip(":timeout 1", ":advance 100ms", *then)
     audience.press("Esc")  # a key ends the animation of the last step
 
 
@@ -49,11 +49,12 @@ def watch_write(audience):
     while not any(server.commit_index > 1 for server in view.servers.values() if server.id != 1):
         assert audience.now < deadline
         if not pictures or "●●●" not in pictures[-1]:
+            audience.look_after(0)
             pictures.append(cluster_of(audience))
         shown = chips_of(audience)
         assert not shown & omitted
         omitted |= view.flights.keys() - shown
-        audience.look_after(GLIMPSE)
+        audience.pass_time(GLIMPSE)
     return pictures, omitted
 
 
