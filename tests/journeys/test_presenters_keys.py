@@ -2,6 +2,7 @@
 
 import gc
 from contextlib import contextmanager
+from itertools import product
 
 import pytest
 from textual.geometry import Offset
@@ -99,14 +100,13 @@ def test_the_keys_of_a_slide_show_move_through_named_scenes(lecture):
         assert replays(audience) == 0
 
 
-@pytest.mark.parametrize(("scene", "keys"), [(1, ["k"]), (4, [])], ids=["command", "end"])
-def test_space_resumes_time_once_the_script_is_left_or_over(lecture, scene, keys):
-    with lecture(scene) as audience:
-        press(audience, *keys, "Space")
+def test_space_resumes_time_once_the_script_is_over(lecture):
+    with lecture(4) as audience:
+        press(audience, "Space")
         assert not audience.state.frozen
 
 
-def test_the_help_says_what_the_keys_do_now(lecture):
+def test_space_resumes_time_once_the_script_is_left_and_the_help_says_so(lecture):
     with lecture(1) as audience:
         panels = audience.recorder.explorer.panels
 
@@ -118,6 +118,8 @@ def test_the_help_says_what_the_keys_do_now(lecture):
         press(audience, "k")
         assert "Space" not in helps()["n"]
         assert "freeze" in helps()["Space"]
+        press(audience, "Space")
+        assert not audience.state.frozen
 
 
 def test_enter_applies_the_preview_of_a_partition(lecture):
@@ -126,7 +128,7 @@ def test_enter_applies_the_preview_of_a_partition(lecture):
         assert audience.sent[0].startswith("partition")
 
 
-def test_back_shows_the_same_picture_at_once_and_without_the_lab(lecture):
+def test_back_shows_the_same_picture_at_once_and_next_animates_the_scene_again(lecture):
     with lecture(1) as audience:
         press(audience, "n")
         audience.pause(1)
@@ -136,11 +138,7 @@ def test_back_shows_the_same_picture_at_once_and_without_the_lab(lecture):
         audience.recorder.call(audience.lesson.back)
         audience.look_after(0)
         assert (audience.picture.text, audience.sent) == (before, [])
-
-
-def test_next_animates_a_scene_again_and_a_second_press_ends_that(lecture):
-    with lecture(3) as audience:
-        audience.press("N", "n")
+        audience.press("n")
         assert audience.picture.shows("Another leader …")
         assert audience.state.past.is_replayed
         audience.press("n")
@@ -164,19 +162,14 @@ def test_a_command_acts_on_the_revisited_scene_after_a_replay_that_is_not_drawn(
         assert scene_of(audience) == 4
 
 
-def test_a_key_of_time_is_shown_as_pending_during_that_replay(lecture):
+def test_a_revisited_scene_is_rebuilt_without_a_replay_but_a_key_of_time_awaits_one(lecture):
     with lecture(4) as audience:
-        press(audience, "N", "N")
+        press(audience, "N", "N", "s")
+        assert (scene_of(audience), audience.sent) == (2, [])
         audience.recorder.call(lambda: audience.recorder.explorer.actions.press("faster"))
         audience.look_after(0)
         assert audience.state.revisits_scene
         assert audience.picture.shows(": rate")
-
-
-def test_a_revisited_scene_needs_no_replay_to_be_rebuilt(lecture):
-    with lecture(4) as audience:
-        press(audience, "N", "N", "s")
-        assert (scene_of(audience), audience.sent) == (2, [])
 
 
 def test_a_seek_that_the_next_key_cancels_at_once_is_no_error(lecture):
@@ -302,7 +295,7 @@ def test_a_refusal_a_listing_or_an_undone_command_does_not_leave_it(lecture, key
 
 
 def stop_after(audience, key):
-    audience.next(key)
+    audience.skip_to_stop(key)
     settle(audience)
     return audience.state.view.time, audience.lesson.caption.text
 
@@ -379,10 +372,9 @@ def is_covered(audience):
     return audience.state.prompt.typing or len(audience.recorder.explorer.screen_stack) > 1
 
 
-@pytest.mark.parametrize("key", ["PgDn", "PgUp"])
-def test_a_remote_dismisses_an_error_or_an_answer_before_it_moves_on(lecture, key):
+def test_a_remote_dismisses_an_error_or_an_answer_before_it_moves_on(lecture):
     with lecture(2) as audience:
-        for command in (":crash S1", ":status"):
+        for key, command in product(("PgDn", "PgUp"), (":crash S1", ":status")):
             press(audience, command)
             assert is_covered(audience)
             press(audience, key)
@@ -422,27 +414,22 @@ def test_back_skips_the_idle_stops_of_an_experiment(lecture):
         assert audience.picture.shows("N step back to scene")
 
 
-def test_the_past_of_an_experiment_offers_only_the_lecturers_keys():
+def test_an_experiment_has_no_old_news_and_its_past_offers_only_the_lecturers_keys():
     with audience_of_walkthrough((120, 30), "clients") as audience:
         press(audience, *"jjjj", ":get x")
+        audience.wait_for(LEFT_SCRIPT)
+        assert "S2 commits index 4" not in audience.lesson.caption.text
         for key in ("PgDn", "PgDn", "PgUp"):
             stop_after(audience, key)
         assert audience.state.is_rewound
         assert not audience.picture.shows("B recorded|fork here|Esc")
 
 
-@pytest.mark.parametrize(
-    ("name", "scene", "command", "old_news"),
-    [
-        ("clients", 4, ":get x", "S2 commits index 4"),
-        ("log-compaction", 7, ":drop 1 -> 3", "S1 sends S3 a snapshot"),
-    ],
-)
-def test_an_experiment_does_not_begin_with_the_scenes_news(name, scene, command, old_news):
-    with audience_of_walkthrough((120, 30), name) as audience:
-        press(audience, *["j"] * scene, command)
+def test_an_experiment_does_not_begin_with_the_news_of_a_message_that_it_drops():
+    with audience_of_walkthrough((120, 30), "log-compaction") as audience:
+        press(audience, *["j"] * 7, ":drop 1 -> 3")
         audience.wait_for(LEFT_SCRIPT)
-        assert old_news not in audience.lesson.caption.text
+        assert "S1 sends S3 a snapshot" not in audience.lesson.caption.text
 
 
 @pytest.mark.parametrize("keys", ["jj", "jjjN"], ids=["present", "revisited"])
