@@ -205,7 +205,6 @@ def test_the_same_story_while_time_runs(size, pause):
         check_never(audience.pictures, *NEVER)
         check_captions_agree_with_header(audience.pictures)
         check_never([undo_a_fault(audience, pause)], "overwritten")
-        start_the_tour(audience)
 
 
 @pytest.mark.thorough
