@@ -31,6 +31,7 @@ def test_neither_a_stall_nor_a_button_chooses_the_server_to_restart(reader):
     reader.open_task(THREE_DOWN)
     assert [button.label for button in reader.highlighted] == ["resume"]
     assert "step" in key_buttons(reader)
+    assert "restart S3" not in key_buttons(reader)
 
     reader.act("run", "rate 1")
     reader.until(lambda: reader.state.stall and reader.state.stall.remedies)

@@ -255,8 +255,10 @@ def test_the_core_quiz_has_a_menu_of_its_marks_and_keeps_them_and_its_score(tab)
     assert len(rows) == len(tab.guide.lesson.steps)
     assert rows[0].label.endswith("×")
     assert [row.label[0] for row in rows if row.is_primary] == ["2"]
+    tab.act(rows[2].action, rows[2].argument)
+    assert (tab.guide.sheet.step, tab.shown["menu"]) == (3, None)
+    tab.press("steps")
     tab.act(rows[-1].action, rows[-1].argument)
-    assert (tab.guide.sheet.step, tab.shown["menu"]) == (len(rows), None)
 
     tab.finish()
     assert [row[0] for row in tab.marks[:3]] == ["×", " ", " "]

@@ -102,7 +102,8 @@ def test_a_lost_reply_and_a_lost_request_look_alike_in_the_box(monkeypatch):
     monkeypatch.setattr("raftviz.lab.cluster.operations.OPERATION_SECONDS", 0.2)
     boxes = []
     for cut in "cut 4 -> client", "cut client -> 4":
-        drawing = Picture(state_after(f"{cut}; put x 1 @4; advance 210ms"), Size(*MIDDLE))
+        events = events_of.__wrapped__(f"{cut}; put x 1 @4; advance 210ms")  # not for the cache
+        drawing = Picture(ScreenState(live=Moment.after(events)), Size(*MIDDLE))
         (client,) = drawing.clients
         x, right = client.region.x, client.region.right
         boxes.append([drawing.canvas.read(y, x, right) for y in client.region.line_range])
