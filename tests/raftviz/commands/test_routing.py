@@ -41,7 +41,7 @@ async def test_every_command_on_the_screen_has_a_case_in_the_runner(monkeypatch)
         monkeypatch.setattr(commands, "open_help", lambda *_: None)
         monkeypatch.setattr(runner._lessons, "_open_lesson", lambda *_: None)
         monkeypatch.setattr(runner._undo, "start", lambda *_: None)
-        monkeypatch.setattr(runner._travel, "until", lambda _: None)
+        monkeypatch.setattr(runner._past, "start_seek", lambda seek: seek.close())
         monkeypatch.setattr(pilot.app, "run_worker", lambda *_, **__: None)
         for text in (*texts, "kill 1"):
             runner.run(text)
