@@ -172,6 +172,14 @@ def test_a_revisited_scene_is_rebuilt_without_a_replay_but_a_key_of_time_awaits_
         assert audience.picture.shows(": rate")
 
 
+def test_an_intact_scene_is_rebuilt_without_a_replay_also_from_its_past(lecture):
+    with lecture(2) as audience:
+        sent = list(audience.sent)
+        press(audience, ",", "s")
+        assert (scene_of(audience), audience.sent) == (2, sent)
+        assert not audience.state.is_rewound
+
+
 def test_a_seek_that_the_next_key_cancels_at_once_is_no_error(lecture):
     with lecture(2) as audience:
         press(audience, ":heal", "n", "n")

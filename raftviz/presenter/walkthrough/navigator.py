@@ -297,15 +297,26 @@ class WalkthroughNavigator:
 
     def again(self) -> None:
         """Rebuild the named scene on the screen. At the end, or without names, start over."""
-        if self.playback is None:
+        playback, visit = self.playback, self._visits.shown
+        if playback is None:
             return
         has_ended = self.is_over and self.experiment_start is None
         if has_ended or not self._walkthrough.is_staged:
-            self._return_to(self.playback, 0)
-        elif self._visits.shown is None or self._visits.is_animating:
-            self._return_to(self.playback, self._shown_position)
-        else:  # a revisited scene is intact
+            self._return_to(playback, 0)
+        elif visit is not None and not self._visits.is_animating:  # a revisited scene is intact
             self._forget_requests()
+        elif visit is None and self._is_untouched(playback):
+            self._go_to(playback, self._shown_position)
+        else:
+            self._return_to(playback, self._shown_position)
+
+    def _is_untouched(self, playback: LivePlayback) -> bool:
+        """Return whether time is frozen, and nothing has happened since the present was kept."""
+        kept = self._visits.by_place.get(playback.run.position)
+        present = self.state.live.view
+        if kept is None or present.clock.rate or not (playback.is_intact and playback.is_at_rest):
+            return False
+        return kept.moment.view.sequence == present.sequence
 
     def jump(self) -> None:
         """Play the rest of the scene, or else the next scene, at once."""
