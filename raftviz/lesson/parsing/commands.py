@@ -14,10 +14,7 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import servers_named
 from raftviz.commands.time import Rate, RunUntil, Thaw
 from raftviz.commands.viewer import OpenLogs
-from raftviz.exam.analysis import analyse_possible
 from raftviz.exam.logs import LogsError
-from raftviz.exam.reading.lines import refuse_error_cells
-from raftviz.exam.script import scene_commands, settings_of
 from raftviz.lesson.table import Table
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.conditions.error import ConditionError
@@ -149,6 +146,10 @@ def _earlier_setup(logs: str) -> LogsSetup:
 
     A text that has no such reading, such as one with clauses, means what it does in format 5.
     """
+    from raftviz.exam.analysis import analyse_possible  # few lessons need the search for a run
+    from raftviz.exam.reading.lines import refuse_error_cells
+    from raftviz.exam.script import scene_commands, settings_of
+
     refuse_error_cells(logs.splitlines())
     try:
         analysis = analyse_possible(" ".join(logs.partition("#")[0].split()))

@@ -41,7 +41,7 @@ class Pattern:
         """
         name, *arguments = text.split() or [""]
         is_general = not arguments or ANY in text
-        if name == ANY or (name in _VERBS and is_general):
+        if name == ANY or (is_general and _is_verb_of_action(name)):
             return cls(" ".join((name, *arguments)), name)
         if (command := parse_action(text)) is None:
             raise ValueError(f"`{text}` is not a command that changes the cluster")
@@ -71,7 +71,9 @@ class Pattern:
         return fnmatchcase(str(command), glob) or fnmatchcase(str(command), f"{glob} *")
 
 
-_VERBS = {spec.name for spec in cmd.TABLE if parse_action(spec.example) is not None}
+def _is_verb_of_action(name: str) -> bool:
+    """Return whether a command changes the cluster. Parsing some examples takes slow imports."""
+    return any(spec.name == name and parse_action(spec.example) is not None for spec in cmd.TABLE)
 
 
 class LeaderAndTerm(NamedTuple):
