@@ -50,4 +50,4 @@ class GlossaryScreen(SearchScreen):
         for entry in entries:
             yield Text.assemble((entry.term, palette.key), (f"  {entry.section}", palette.dim))
             rows = textwrap.wrap(entry.text, width, initial_indent=INDENT, subsequent_indent=INDENT)
-            yield Text("\n".join(rows), palette.text)
+            yield from (Text(row, palette.text) for row in rows)

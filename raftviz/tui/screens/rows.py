@@ -26,7 +26,8 @@ class TextRows(Widget):
         """Replace the text, and wrap the lines that are wider than ``width``."""
         self._rows = []
         for paragraph in paragraphs:
-            for line in paragraph.split(allow_blank=True):
+            lines = paragraph.split(allow_blank=True) if "\n" in paragraph.plain else [paragraph]
+            for line in lines:
                 fits = line.cell_len <= width
                 self._rows += [line] if fits else line.wrap(self.app.console, width)
         self.refresh(layout=True)
