@@ -15,6 +15,8 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from dataclasses import dataclass
+from itertools import chain
+from operator import attrgetter
 from typing import NamedTuple
 
 from raft.core.messages import Appended, AppendEntries, AppendEntriesReply, Mismatch, ServerId
@@ -87,6 +89,11 @@ class Transmission:
     def is_delivered(self) -> bool:
         return self.ending is not None and isinstance(self.ending.what, ev.MessageDelivered)
 
+    @property
+    def is_final(self) -> bool:
+        """Whether no later event can change this record, or that of its original."""
+        return self.ending is not None and (self.original is None or self.original.is_final)
+
 
 class TermWon(NamedTuple):
     """A term, and the event in which the event's source became its leader."""
@@ -145,6 +152,12 @@ class Journal:
     def recent(self) -> list[Transmission]:
         """The last ``RECENT`` messages that were delivered or lost."""
         return self.ended[-RECENT:]
+
+    @property
+    def unfinished(self) -> list[Transmission]:
+        """The few messages whose records are not final."""
+        duplicates = filter(attrgetter("original"), chain(self.messages, self.ended))
+        return [*self.in_flight.values(), *(sent for sent in duplicates if not sent.is_final)]
 
     def requests_by_reply(self) -> dict[Transmission, Transmission]:
         """Return the request that each reply answers, where that is known."""

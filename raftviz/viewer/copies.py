@@ -2,7 +2,8 @@
 
 An object that is hashed by its value counts as immutable, as Python's data model requires: a
 number, a string, a tuple, a ``@value``. So such an object must hold nothing that changes later.
-A named tuple that does must say so, with ``__hash__ = None``.
+A named tuple that does must say so, with ``__hash__ = None``. The final records of a journal's
+messages are shared too.
 """
 
 from __future__ import annotations
@@ -14,6 +15,8 @@ from dataclasses import fields, is_dataclass
 from functools import cache
 from types import NoneType
 from typing import Any, TypeVar, cast
+
+from raftviz.model.journal import Journal, Transmission
 
 _T = TypeVar("_T")
 
@@ -46,6 +49,10 @@ class _Copier:
             return original
         if id(original) in self._copies:
             return self._copies[id(original)]
+        if isinstance(original, Transmission) and original.is_final:
+            return original
+        if isinstance(original, Journal):
+            return self._copy_journal(original)
         if isinstance(original, dict):
             return self._copy_mapping(original)
         if isinstance(original, list | deque):
@@ -63,6 +70,13 @@ class _Copier:
     def _shallow_copy(self, original: _T) -> _T:
         made = self._copies[id(original)] = copy(original)
         return made
+
+    def _copy_journal(self, original: Journal) -> Any:
+        """Copy thousands of messages without a loop in Python."""
+        copies = {sent: self.copy(sent) for sent in original.unfinished}
+        for messages in (original.messages, original.ended):
+            self._copies[id(messages)] = list(map(copies.get, messages, messages))
+        return self._copy_attributes(original)
 
     def _copy_mapping(self, original: dict[Any, Any]) -> Any:
         if not _are_immutable(original.keys()):

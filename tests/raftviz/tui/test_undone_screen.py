@@ -6,9 +6,11 @@ from random import Random
 
 import pytest
 
+from raftviz.model.events import Event, MessageDelivered
+from raftviz.model.journal import Flight, Journal, Transmission
 from raftviz.model.presentation import MarkKind
 from raftviz.viewer.chapter import RUN_UP
-from raftviz.viewer.copies import is_immutable
+from raftviz.viewer.copies import copy_of, is_immutable
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.saved import INTERVAL
 from tests.raftviz.tui.undoing import assert_same, random_reconfiguration, screen_of
@@ -241,7 +243,23 @@ def test_saved_moment_is_not_changed_by_later_events():
         saved = screen.state.saved.all[-1].moment
         of_present = mutable_objects_in(screen.state.live)
         shared = [found for key, found in mutable_objects_in(saved).items() if key in of_present]
-        assert not shared
+        assert all(isinstance(found, Transmission) and found.ending for found in shared)
+        assert saved.view.journal.in_flight
+
+
+def test_a_copy_of_a_journal_keeps_a_delivered_duplicate_with_its_own_original():
+    journal = Journal()
+    event = Event(1, 0.0, 0.0, 0, MessageDelivered(2))
+    original = Transmission(Flight(1, None, 0.0, 2.0), event, 1)
+    duplicate = Transmission(Flight(2, None, 0.0, 1.0), event, 1, original)
+    journal.add_sending(original)
+    journal.add_sending(duplicate)
+    journal.add_ending(duplicate.flight, event, 1)
+    copy = copy_of(journal)
+    journal.add_ending(original.flight, event, 1)
+    assert copy.messages == [copy.in_flight[1], *copy.ended]
+    assert copy.ended[0].original is copy.in_flight[1]
+    assert copy.in_flight[1].ending is None
 
 
 def mutable_objects_in(root):
