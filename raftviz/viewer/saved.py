@@ -1,4 +1,4 @@
-"""Keeps copies of the present, so that an undo or a fork need not fold the whole run again.
+"""Keeps copies of the present, so that an undo, a fork or a seek need not fold as many events.
 
 A fork repeats the run under new sequence numbers, and may lack some warnings. A copy's place in the
 run is therefore given by what a fork does repeat: the cluster's time and the commands' numbers.
@@ -95,6 +95,14 @@ class SavedMoments:
         for saved in reversed(self.all):
             if saved.precedes_change and saved.commands == number - 1:
                 return saved.moment
+        return None
+
+    def last_between(self, after: int, last: int) -> Moment | None:
+        """Return the last copy between two events whose history includes the first of them."""
+        for saved in reversed(self.all):
+            moment = saved.moment
+            if moment.first_event <= after < moment.view.sequence <= last:
+                return moment
         return None
 
     def inherit(self, repetition: Repetition) -> bool:

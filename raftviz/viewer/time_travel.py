@@ -1,7 +1,8 @@
 """Moves the screen to past moments and back to the present.
 
 The lab returns its recorded events one chapter at a time. To show a past moment, the screen folds
-that chapter up to the chosen event. The live cluster keeps running meanwhile.
+that chapter up to the chosen event, or only the events since a saved copy of the present. The live
+cluster keeps running meanwhile.
 
 The rewind stops only at the end of an instant (``raftviz.explain.instants``).
 """
@@ -37,6 +38,7 @@ from raftviz.model.presentation import MarkKind
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from raftviz.viewer.chapter import RUN_UP, FetchedChapter
+from raftviz.viewer.copies import copy_of
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.motion import STILL, last_action, next_move
 from raftviz.viewer.restoration import restore_present
@@ -51,6 +53,8 @@ _PRESENT = sys.maxsize
 """Stands for the number of the latest event, which grows while time runs."""
 RUN_UP_IN_SET_UP = 200
 """The events of a lesson's set-up that a seek replays. Building a scene may take thousands."""
+RUN_UP_OF_REPLAY = 200
+"""The events before a replay that follows no recent change, and so has little to list."""
 PLAYED_INSTANTS = 3
 """The most instants that are animated on the way to a past stop. Earlier ones are skipped."""
 UNHURRIED_HOPS = 15
@@ -219,8 +223,17 @@ class TimeTravel:
 
     async def seek(self, event: int, *, needs_causes: bool = False) -> None:
         """Show the cluster just after an event, or at the oldest recorded one."""
-        run_up = RUN_UP if needs_causes else self._run_up_to(event)
-        moment = await self._moment_after(event, run_up, conceals=self._state.masked is not None)
+        if needs_causes:
+            await self._show_after(event, RUN_UP, copy=None)
+        else:
+            await self._show_after(event, self._run_up_to(event), self._copy_before(event))
+
+    async def _show_after(self, event: int, run_up: int, copy: Moment | None) -> None:
+        """Show the cluster just after an event: from a saved copy, or else by a run-up."""
+        moment = None if copy is None else await self._moment_from_copy(copy, event)
+        if moment is None:
+            conceals = self._state.masked is not None
+            moment = await self._moment_after(event, run_up, conceals=conceals)
         if moment is None:
             return
         if self._state.revisits_scene:
@@ -235,6 +248,31 @@ class TimeTravel:
             return RUN_UP
         return min(max(event - set_up_end, 0) + RUN_UP_IN_SET_UP, RUN_UP)
 
+    def _uses_copies_for(self, event: int) -> bool:
+        """Return whether an event is late in free play, where a copy precedes each recent change.
+
+        A presenter's copies lack what it has left out, and have the faults that it conceals.
+        """
+        state = self._state
+        is_late = state.live.first_event <= event - RUN_UP
+        return is_late and not (state.has_presenter or state.lab.recorded)
+
+    def _copy_before(self, event: int) -> Moment | None:
+        """Return a saved copy of the present that spares part of the run-up to an event."""
+        if not self._uses_copies_for(event):
+            return None
+        return self._state.saved.last_between(event - RUN_UP, event)
+
+    async def _moment_from_copy(self, saved: Moment, event: int) -> Moment | None:
+        """Return the cluster just after an event; None if the events since a copy are unknown."""
+        start = saved.view.sequence
+        past = await self._recall(event)
+        if past is not None and start < past.first:
+            past = await self._extended(past)
+        if past is None or not past.first <= start <= event <= past.last:
+            return None
+        return _still_picture(copy_of(saved), past.between(start, event))
+
     async def _moment_after(self, event: int, run_up: int, *, conceals: bool) -> Moment | None:
         """Return the cluster just after an event, or at the oldest recorded one, if any.
 
@@ -246,7 +284,11 @@ class TimeTravel:
         since = min(event, past.last) - run_up
         if since < past.first:  # the run-up starts in the chapter before
             past = await self._extended(past) or past
-        return _still_picture(past.leading_to(event, since), conceals=conceals)
+        events = past.leading_to(event, since)
+        opening = bisect_right(events, events[0].sequence, key=lambda event: event.sequence)
+        moment = Moment(conceals=conceals)
+        moment.fold(events[:opening])
+        return _still_picture(moment, events[opening:])
 
     async def seek_instant(self, event: int) -> None:
         """Show the cluster at the end of an event's instant."""
@@ -350,7 +392,9 @@ class TimeTravel:
         if not events:
             self._state.prompt.notice = "there is no recent election or commit to replay"
             return
-        await self.seek(events[0].sequence - 1)
+        start = events[0].sequence - 1
+        run_up = RUN_UP_OF_REPLAY if self._uses_copies_for(start) else self._run_up_to(start)
+        await self._show_after(start, run_up, self._copy_before(start))
         if self._state.past is None:
             return
         with self._replaying(self._state.past) as moment:
@@ -582,19 +626,17 @@ class TimeTravel:
             await asyncio.sleep(0)
 
 
-def _still_picture(events: Sequence[Event], *, conceals: bool) -> Moment:
-    """Return the moment after ``events``, with the losses that slow motion would still show.
+def _still_picture(moment: Moment, events: Sequence[Event]) -> Moment:
+    """Fold events into a moment, and leave it the losses that slow motion would still show.
 
     Those are the losses of the last hop, which is one network delay.
     """
-    start = events[0]
-    hop = start.what.delay if isinstance(start.what, LabStarted) else 0.0
-    hop_start = events[-1].virtual_time - hop - INSTANT
-    after_snapshot = bisect_right(events, start.sequence, key=lambda event: event.sequence)
-    split = bisect_left(events, hop_start, lo=after_snapshot, key=lambda event: event.virtual_time)
-    moment = Moment(conceals=conceals)
+    end = events[-1].virtual_time if events else moment.view.time
+    hop_start = end - moment.view.settings.delay - INSTANT
+    split = bisect_left(events, hop_start, key=lambda event: event.virtual_time)
     moment.fold(events[:split])
-    moment.traffic.ended.clear()
+    if split or moment.view.time < hop_start:
+        moment.traffic.ended.clear()
     moment.fold(events[split:])
     moment.traffic.forget_deliveries()
     moment.caption.settle(moment.view)

@@ -168,3 +168,21 @@ async def test_a_search_stops_within_an_instant_only_if_its_condition_held_no_lo
         assert picture_of(state.past) == live_pictures(events).get(travel.position)
         await travel.until(Condition("s2.term > s3.term"))
         assert [state.view.servers[server].term for server in (2, 3)] == [1, 0]
+
+
+@pytest.mark.thorough_variants
+@pytest.mark.parametrize("seed", few(SEEDS, 3))
+async def test_a_seek_from_a_saved_copy_shows_the_same_moment_with_a_longer_history(seed):
+    async with played(seed, random_commands(seed)) as (lab, events):
+        state, travel = viewer_of(lab, [])
+        state.fold(events, events[-1].monotonic_time, is_past=True)
+        replayed, replay = viewer_of(lab, events)
+        live = live_pictures(events)
+        longer = 0
+        for stop in list(live)[::7]:
+            await travel.seek(stop)
+            await replay.seek(stop)
+            assert picture_of(state.past) == live[stop]
+            assert state.past.caption.line == replayed.past.caption.line
+            longer += state.past.first_event < replayed.past.first_event
+        assert longer > len(live) // 20

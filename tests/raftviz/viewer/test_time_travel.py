@@ -23,10 +23,11 @@ from raftviz.viewer.chapter import RUN_UP, STRIDE
 from raftviz.viewer.messages import LINGER
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.screen import ScreenState
-from raftviz.viewer.time_travel import RUN_UP_IN_SET_UP, TimeTravel
+from raftviz.viewer.time_travel import RUN_UP_IN_SET_UP, RUN_UP_OF_REPLAY, TimeTravel
 from tests.raftviz.picture.cells.test_clients import wires
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
+from tests.raftviz.tui.seeded_runs import played
 from tests.support.fake_lab import FakeLab, Stream, cluster
 
 FRAME_SECONDS = 1 / 60
@@ -335,6 +336,24 @@ async def test_a_seek_replays_little_of_a_set_up_unless_it_needs_the_causes():
         await travel.seek_origin(event)
         assert run_up() >= RUN_UP
     await lab.close()
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("is_after_change", [True, False])
+async def test_a_late_replay_lists_the_change_before_it_or_else_begins_at_once(is_after_change):
+    story = ["put x 1", "advance 1s"] if is_after_change else ["load 5/s", "advance 3s"]
+    async with played(1, ["advance 2500ms", *story]) as (lab, events):
+        state = ScreenState()
+        travel = TimeTravel(state)
+        travel.lab = lab
+        state.fold(events, events[-1].monotonic_time, is_past=True)
+        replay = asyncio.create_task(travel.replay())
+        while state.past is None:
+            assert not replay.done()
+            await asyncio.sleep(0)
+        replay.cancel()
+        listed = travel.position - state.past.first_event
+        assert listed > RUN_UP if is_after_change else listed < RUN_UP_OF_REPLAY + STRIDE
 
 
 async def test_a_late_recall_does_not_send_a_returned_viewer_to_the_past():
