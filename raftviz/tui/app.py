@@ -24,6 +24,7 @@ from raftviz.api.trust import Trusted
 from raftviz.environment import start_notice
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.output.drivers import terminal_driver
+from raftviz.tui.preloading import preload
 from raftviz.viewer.preferences.document import NO_PREFERENCES, Preferences
 from raftviz.viewer.preferences.file import SettingsFile
 
@@ -132,10 +133,12 @@ async def _explore(
         explorer.appearance.default_to_ascii()
     use_ascii(explorer, explorer.appearance.is_ascii)  # before the driver writes anything
     start_notice.erase()
+    preloading = asyncio.create_task(preload())
     with ended_by(EXIT_SIGNALS, explorer.end_at_once):
         try:
             await explorer.run_async()
         finally:
+            preloading.cancel()
             end_within()
             await lab.close()
     _print_ending(explorer.state)
