@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 
 DELAY = 1.0
 """The real seconds that are left to the start of the lab and to the first frames."""
@@ -17,7 +18,8 @@ async def preload() -> None:
 
     definitions()
     await asyncio.sleep(GAP)
-    from raftviz.lesson import library
+    from raftviz.lesson import LessonError, library
 
     await asyncio.sleep(GAP)
-    library.outlines()
+    with suppress(LessonError, OSError, UnicodeError):  # the key reports a damaged installation
+        library.outlines()

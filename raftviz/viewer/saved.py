@@ -98,7 +98,7 @@ class SavedMoments:
         return None
 
     def last_between(self, after: int, last: int) -> Moment | None:
-        """Return the last copy between two events whose history includes the first of them."""
+        """Return the last copy after one event and up to another, if it knows the first of them."""
         for saved in reversed(self.all):
             moment = saved.moment
             if moment.first_event <= after < moment.view.sequence <= last:

@@ -54,7 +54,7 @@ _PRESENT = sys.maxsize
 RUN_UP_IN_SET_UP = 200
 """The events of a lesson's set-up that a seek replays. Building a scene may take thousands."""
 RUN_UP_OF_REPLAY = 200
-"""The events before a replay that follows no recent change, and so has little to list."""
+"""The run-up of a replay that follows no recent command, fault or election, and so little news."""
 PLAYED_INSTANTS = 3
 """The most instants that are animated on the way to a past stop. Earlier ones are skipped."""
 UNHURRIED_HOPS = 15
@@ -224,13 +224,13 @@ class TimeTravel:
     async def seek(self, event: int, *, needs_causes: bool = False) -> None:
         """Show the cluster just after an event, or at the oldest recorded one."""
         if needs_causes:
-            await self._show_after(event, RUN_UP, copy=None)
+            await self._show_after(event, RUN_UP, saved=None)
         else:
             await self._show_after(event, self._run_up_to(event), self._copy_before(event))
 
-    async def _show_after(self, event: int, run_up: int, copy: Moment | None) -> None:
+    async def _show_after(self, event: int, run_up: int, saved: Moment | None) -> None:
         """Show the cluster just after an event: from a saved copy, or else by a run-up."""
-        moment = None if copy is None else await self._moment_from_copy(copy, event)
+        moment = None if saved is None else await self._moment_from_copy(saved, event)
         if moment is None:
             conceals = self._state.masked is not None
             moment = await self._moment_after(event, run_up, conceals=conceals)
@@ -248,20 +248,13 @@ class TimeTravel:
             return RUN_UP
         return min(max(event - set_up_end, 0) + RUN_UP_IN_SET_UP, RUN_UP)
 
-    def _uses_copies_for(self, event: int) -> bool:
-        """Return whether an event is late in free play, where a copy precedes each recent change.
+    def _copy_before(self, event: int) -> Moment | None:
+        """Return a saved copy of the present that spares part of the run-up to an event.
 
         A presenter's copies lack what it has left out, and have the faults that it conceals.
         """
         state = self._state
-        is_late = state.live.first_event <= event - RUN_UP
-        return is_late and not (state.has_presenter or state.lab.recorded)
-
-    def _copy_before(self, event: int) -> Moment | None:
-        """Return a saved copy of the present that spares part of the run-up to an event."""
-        if not self._uses_copies_for(event):
-            return None
-        return self._state.saved.last_between(event - RUN_UP, event)
+        return None if state.has_presenter else state.saved.last_between(event - RUN_UP, event)
 
     async def _moment_from_copy(self, saved: Moment, event: int) -> Moment | None:
         """Return the cluster just after an event; None if the events since a copy are unknown."""
@@ -393,7 +386,8 @@ class TimeTravel:
             self._state.prompt.notice = "there is no recent election or commit to replay"
             return
         start = events[0].sequence - 1
-        run_up = RUN_UP_OF_REPLAY if self._uses_copies_for(start) else self._run_up_to(start)
+        follows_mark = any(start - RUN_UP < mark.event <= start for mark in self.marks)
+        run_up = self._run_up_to(start) if follows_mark else RUN_UP_OF_REPLAY
         await self._show_after(start, run_up, self._copy_before(start))
         if self._state.past is None:
             return
@@ -635,8 +629,8 @@ def _still_picture(moment: Moment, events: Sequence[Event]) -> Moment:
     hop_start = end - moment.view.settings.delay - INSTANT
     split = bisect_left(events, hop_start, key=lambda event: event.virtual_time)
     moment.fold(events[:split])
-    if split or moment.view.time < hop_start:
-        moment.traffic.ended.clear()
+    of_last_hop = [sent.flight for sent in moment.view.journal.recent if sent.ended_at >= hop_start]
+    moment.traffic.ended = [each for each in moment.traffic.ended if each.flight in of_last_hop]
     moment.fold(events[split:])
     moment.traffic.forget_deliveries()
     moment.caption.settle(moment.view)

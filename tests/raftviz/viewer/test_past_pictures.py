@@ -186,3 +186,15 @@ async def test_a_seek_from_a_saved_copy_shows_the_same_moment_with_a_longer_hist
             assert state.past.caption.line == replayed.past.caption.line
             longer += state.past.first_event < replayed.past.first_event
         assert longer > len(live) // 20
+
+
+async def test_a_saved_copy_has_no_losses_from_before_the_last_hop():
+    commands = ["advance 600ms", "isolate leader", "advance 100ms", "put y 1"]
+    async with played(1, commands) as (lab, events):
+        state, travel = viewer_of(lab, [])
+        state.fold(events, events[-1].monotonic_time)
+        saved = state.saved.all[-1].moment
+        await travel.seek(saved.view.sequence)
+        assert state.past.first_event == saved.first_event
+        assert saved.traffic.ended
+        assert not state.past.traffic.ended

@@ -347,6 +347,7 @@ async def test_a_late_replay_lists_the_change_before_it_or_else_begins_at_once(i
         travel = TimeTravel(state)
         travel.lab = lab
         state.fold(events, events[-1].monotonic_time, is_past=True)
+        travel.add_events(events)
         replay = asyncio.create_task(travel.replay())
         while state.past is None:
             assert not replay.done()
