@@ -17,7 +17,6 @@ from raftviz.api.lab import Lab, LabError, Past
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.viewer.chapter import RUN_UP, FetchedChapter
-from raftviz.viewer.copies import copy_of
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.saved import SavedMoment, SavedMoments
 from raftviz.viewer.screen import ScreenState
@@ -70,18 +69,17 @@ class _Restoration:
         self._saved = SavedMoments(inherited)
         present = self._present
         chapter = await self._chapter_of(min(saved.sequence, present))
-        while chapter.first > start and chapter.events[0].virtual_time >= saved.time:
+        while chapter.first > start and not saved.follows_start_of(chapter):
             earlier = await self._chapter_of(chapter.first - 1)
             if earlier.first == chapter.first:  # the older chapters have left the history
                 await self.fold_from(chapter.first)
                 return
             chapter = earlier
-        end = _last_before(saved, chapter, present)
+        end = saved.last_event_in(chapter, present)
         while end == chapter.last < present:
             chapter = await self._chapter_of(end + 1)
-            end = _last_before(saved, chapter, present)
-        self._moment = copy_of(saved.moment)
-        self._moment.carry_over(end)
+            end = saved.last_event_in(chapter, present)
+        self._moment = saved.resumed_after(end)
         await self._catch_up(chapter)
 
     @property
@@ -126,14 +124,6 @@ class _Restoration:
         if not past.events:
             raise LabError("the lab has no history")
         return FetchedChapter(past.events)
-
-
-def _last_before(saved: SavedMoment, chapter: FetchedChapter, present: int) -> int:
-    """Return the number of a chapter's last event that a saved moment includes."""
-    for event in chapter.between(chapter.first, present):
-        if saved.precedes(event):
-            return event.sequence - 1
-    return min(chapter.last, present)
 
 
 def _take_processes(view: ClusterView, live: ClusterView) -> None:

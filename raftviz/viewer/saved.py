@@ -15,6 +15,7 @@ from raftviz.explain.instants import is_later
 from raftviz.model.events import CommandBegun, Event, LabStarted
 from raftviz.model.pace import INSTANT
 from raftviz.recording.changes import is_undoable
+from raftviz.viewer.chapter import FetchedChapter
 from raftviz.viewer.copies import copy_of
 from raftviz.viewer.moment import Moment
 
@@ -48,6 +49,28 @@ class SavedMoment:
             return True
         is_of_last_instant = event.virtual_time >= self.time - INSTANT
         return is_of_last_instant and isinstance(what, CommandBegun) and what.number > self.commands
+
+    @property
+    def shift(self) -> int:
+        """How much higher the forks since the copy have numbered its events, at most."""
+        return self.sequence - self.moment.view.sequence
+
+    def follows_start_of(self, chapter: FetchedChapter) -> bool:
+        """Return whether a chapter of the same run begins before this moment's instant."""
+        return chapter.events[0].virtual_time < self.time
+
+    def last_event_in(self, chapter: FetchedChapter, limit: int) -> int:
+        """Return the number of a chapter's last event that this includes, up to ``limit``."""
+        for event in chapter.between(chapter.first, limit):
+            if self.precedes(event):
+                return event.sequence - 1
+        return min(chapter.last, limit)
+
+    def resumed_after(self, event: int) -> Moment:
+        """Return a moment to fold on. ``event`` is the current run's number for its last one."""
+        moment = copy_of(self.moment)
+        moment.carry_over(event)
+        return moment
 
     def is_repeated_in(self, repetition: Repetition) -> bool:
         """Return whether a fork has passed through this moment."""
@@ -97,12 +120,11 @@ class SavedMoments:
                 return saved.moment
         return None
 
-    def last_between(self, after: int, last: int) -> Moment | None:
+    def last_between(self, after: int, last: int) -> SavedMoment | None:
         """Return the last copy after one event and up to another, if it knows the first of them."""
         for saved in reversed(self.all):
-            moment = saved.moment
-            if moment.first_event <= after < moment.view.sequence <= last:
-                return moment
+            if saved.moment.first_event + saved.shift <= after < saved.sequence <= last:
+                return saved
         return None
 
     def inherit(self, repetition: Repetition) -> bool:

@@ -38,10 +38,10 @@ from raftviz.model.presentation import MarkKind
 from raftviz.model.text.values import clock_text
 from raftviz.model.view import ClusterView
 from raftviz.viewer.chapter import RUN_UP, FetchedChapter
-from raftviz.viewer.copies import copy_of
 from raftviz.viewer.moment import Moment
 from raftviz.viewer.motion import STILL, last_action, next_move
 from raftviz.viewer.restoration import restore_present
+from raftviz.viewer.saved import SavedMoment
 from raftviz.viewer.screen import ScreenState
 
 if TYPE_CHECKING:
@@ -228,7 +228,7 @@ class TimeTravel:
         else:
             await self._show_after(event, self._run_up_to(event), self._copy_before(event))
 
-    async def _show_after(self, event: int, run_up: int, saved: Moment | None) -> None:
+    async def _show_after(self, event: int, run_up: int, saved: SavedMoment | None) -> None:
         """Show the cluster just after an event: from a saved copy, or else by a run-up."""
         moment = None if saved is None else await self._moment_from_copy(saved, event)
         if moment is None:
@@ -248,7 +248,7 @@ class TimeTravel:
             return RUN_UP
         return min(max(event - set_up_end, 0) + RUN_UP_IN_SET_UP, RUN_UP)
 
-    def _copy_before(self, event: int) -> Moment | None:
+    def _copy_before(self, event: int) -> SavedMoment | None:
         """Return a saved copy of the present that spares part of the run-up to an event.
 
         A presenter's copies lack what it has left out, and have the faults that it conceals.
@@ -256,15 +256,15 @@ class TimeTravel:
         state = self._state
         return None if state.has_presenter else state.saved.last_between(event - RUN_UP, event)
 
-    async def _moment_from_copy(self, saved: Moment, event: int) -> Moment | None:
+    async def _moment_from_copy(self, saved: SavedMoment, event: int) -> Moment | None:
         """Return the cluster just after an event; None if the events since a copy are unknown."""
-        start = saved.view.sequence
         past = await self._recall(event)
-        if past is not None and start < past.first:
+        if past is not None and not saved.follows_start_of(past):
             past = await self._extended(past)
-        if past is None or not past.first <= start <= event <= past.last:
+        if past is None or not saved.follows_start_of(past) or event > past.last:
             return None
-        return _still_picture(copy_of(saved), past.between(start, event))
+        start = saved.last_event_in(past, saved.sequence)
+        return _still_picture(saved.resumed_after(start), past.between(start, event))
 
     async def _moment_after(self, event: int, run_up: int, *, conceals: bool) -> Moment | None:
         """Return the cluster just after an event, or at the oldest recorded one, if any.

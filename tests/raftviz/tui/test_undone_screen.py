@@ -234,6 +234,17 @@ def test_undo_in_running_time_adds_no_line_to_the_events(screen):
     assert [line.text for line in screen.state.live.history.notable] == before
 
 
+@pytest.mark.thorough
+def test_a_rewind_after_an_undo_shows_the_whole_history_before_a_change(screen):
+    screen.give("advance 5s")
+    before, event = screen.panels(), screen.state.view.sequence
+    assert event > RUN_UP
+    for command in ("put x 1", "advance 50ms", "put y 1", "undo"):
+        screen.give(command)
+    rewound = screen.panels_of_rewind(screen.state.live.current_number(event))
+    assert_same(before, rewound, ("cluster", "logs", "caption", *OF_THE_HISTORY))
+
+
 def test_saved_moment_is_not_changed_by_later_events():
     with screen_of(3) as screen:
         for command in ("advance 600ms", "load 30/s", *random_story(Random(3), 2), "timeout 1"):
