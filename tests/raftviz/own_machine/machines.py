@@ -12,6 +12,7 @@ import threading
 import time
 import uuid
 from collections import defaultdict
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
@@ -180,7 +181,8 @@ class Database(Words):
         self.db = sqlite3.connect(":memory:")
 
     def __del__(self):
-        self.db.close()
+        with suppress(sqlite3.ProgrammingError):  # the garbage collector runs in any thread
+            self.db.close()
 
 
 class NewHandles(Words):
