@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.saved_progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
+    from raftviz.tui.explorer import Explorer
     from raftviz.viewer.screen import ScreenState
 
 _Start = Callable[[], Coroutine[Any, Any, Lab]]
@@ -133,6 +134,11 @@ async def _explore(
         explorer.appearance.default_to_ascii()
     use_ascii(explorer, explorer.appearance.is_ascii)  # before the driver writes anything
     start_notice.erase()
+    return await _run_to_end(explorer, lab)
+
+
+async def _run_to_end(explorer: Explorer, lab: _OwnLab) -> int:
+    """Run the explorer until it ends, close its lab, and return the exit status."""
     preloading = asyncio.create_task(preload())
     with ended_by(EXIT_SIGNALS, explorer.end_at_once):
         try:
