@@ -7,7 +7,8 @@ from raftviz.text_search.glossary import definitions
 from raftviz.tui.preloading import preload
 
 
-def test_the_list_of_lessons_and_the_glossary_then_parse_nothing():
+def test_the_list_of_lessons_and_the_glossary_then_parse_nothing(monkeypatch):
+    monkeypatch.setattr("raftviz.lesson.library.outline", outline)  # without the tests' own cache
     caches = outline, definitions
     for cache in caches:
         cache.cache_clear()
