@@ -214,9 +214,10 @@ def _watch(error: int) -> None:
     _give_up(running[1], error)
 
 
-def pytest_unconfigure() -> None:
+def pytest_unconfigure(config: pytest.Config) -> None:
     """Look for garbage once, which may hold a file that was left open; pytest would five times."""
-    gc.collect()
+    if not hasattr(config, "workerinput"):  # xdist ignores what a worker finds after its last test
+        gc.collect()
     gc.freeze()
 
 
