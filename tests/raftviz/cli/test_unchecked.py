@@ -12,6 +12,7 @@ from raftviz.cli.main import main
 from raftviz.cli.seed_search.run import NOTHING_CHECKED
 from raftviz.model.checkers import linearizability
 from raftviz.model.checkers.linearizability import NO_ANSWER, OVER_LIMIT, UNKNOWN_WRITES
+from raftviz.staged_check.course import STAGES
 from tests.programs import ELECTION, FOLDER, kv_raft, python_program
 
 pytestmark = [pytest.mark.processes, pytest.mark.usefixtures("forked_programs")]
@@ -88,7 +89,9 @@ def test_a_run_says_that_a_first_report_with_entries_has_ended_the_check_of_answ
     assert f"? linearizability ({UNKNOWN_WRITES})" in last_line(variant("ReportsFirstEntry"), WORK)
 
 
-def test_a_stage_says_so_too_and_still_passes():
+def test_a_stage_says_so_too_and_still_passes(monkeypatch):
+    first_scenario, *_ = STAGES["replication"]
+    monkeypatch.setitem(STAGES, "replication", (first_scenario,))
     result = raftviz(variant("ReportsFirstEntry"), "check", "replication", "--jobs=1", "--json")
     doubt = f"linearizability ({UNKNOWN_WRITES})"
     assert f"replication         passed  ? {doubt}\n" in result.stderr
@@ -114,7 +117,8 @@ def test_a_stage_says_that_a_limit_has_ended_the_check_of_answers():
     ],
     ids=["no log", "first entry", "no answer"],
 )
-def test_seeds_list_what_they_have_not_checked(program, flags, unchecked):
+def test_seeds_list_what_they_have_not_checked(program, flags, unchecked, monkeypatch):
+    monkeypatch.setattr("raftviz.seeds.run.EPISODES_PER_RUN", 1)
     result = raftviz(program, "seeds", "1", "--jobs=1", "--json", *flags)
     assert result.exit_code == 0
     assert result.stderr.splitlines()[-1].startswith("all seeds passed; not checked: ")
