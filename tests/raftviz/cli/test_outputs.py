@@ -33,6 +33,8 @@ from tests.repository.test_borders import MODULES, name, nodes, within
 from tests.support.deadline import DEADLINE
 from tests.support.systems import deny_new_entries, give_away, linux_only, owner_of
 
+pytestmark = pytest.mark.usefixtures("no_zygote")
+
 resource = pytest.importorskip("resource")
 
 INPUTS = {

@@ -46,7 +46,7 @@ def play(script: str, *options: str, **environment: str) -> tuple[int, str, str]
 
 
 def play_here(script: str, *options: str) -> tuple[int, str, str]:
-    """Like ``play``, but the command runs in this process. Its servers are still processes."""
+    """Like ``play``, but the command runs in this process."""
     result = CliRunner().invoke(main, ["run", *options, "-"], input=script, catch_exceptions=False)
     return result.exit_code, result.stdout, result.stderr
 
@@ -157,8 +157,11 @@ def test_a_scenario_holds(name: str) -> None:
 
 
 def test_a_failed_expectation_is_exit_status_1() -> None:
-    status, out, err = play(
-        "wait leader != 0\nexpect s1.kv.x == '1' within 50ms\nkill 1", "--servers", "1"
+    status, out, err = play_here(
+        "wait leader != 0\nexpect s1.kv.x == '1' within 50ms\nkill 1",
+        "--servers",
+        "1",
+        "--in-process",
     )
     assert (status, err) == (1, "")
     assert "line 2  expect s1.kv.x == '1' within 50ms  →  FAILED" in out

@@ -16,6 +16,8 @@ from raftviz.web.build import RECORDING, _static_files
 from tests.raftviz.cli.test_main import raftviz
 from tests.support.deadline import DEADLINE
 
+pytestmark = pytest.mark.usefixtures("no_zygote")
+
 LESSON = '''\
 +++
 format = 4  # SECRET in the front matter
