@@ -28,7 +28,8 @@ def short_chapters(monkeypatch):
     """Make instants span chapters, and seeks start from snapshots."""
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_EVENTS", 150)
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_SHARE", 0)
-    monkeypatch.setattr("raftviz.viewer.time_travel.RUN_UP", 100)
+    monkeypatch.setattr("raftviz.viewer.time_travel.RUN_UP", 50)
+    monkeypatch.setattr("raftviz.viewer.chapter.STRIDE", 25)
 
 
 def picture_of(moment):
@@ -172,7 +173,11 @@ async def test_a_search_stops_within_an_instant_only_if_its_condition_held_no_lo
 
 @pytest.mark.thorough_variants
 @pytest.mark.parametrize("seed", few(SEEDS, 3))
-async def test_a_seek_from_a_saved_copy_shows_the_same_moment_with_a_longer_history(seed):
+async def test_a_seek_from_a_saved_copy_shows_the_same_moment_with_a_longer_history(
+    seed, monkeypatch
+):
+    # Only a copy within the run-up is used.
+    monkeypatch.setattr("raftviz.viewer.time_travel.RUN_UP", 100)
     async with played(seed, random_commands(seed)) as (lab, events):
         state, travel = viewer_of(lab, [])
         state.fold(events, events[-1].monotonic_time, is_past=True)
