@@ -5,8 +5,8 @@ from contextlib import contextmanager
 from dataclasses import replace
 from itertools import groupby
 from typing import NamedTuple
-from unittest.mock import patch
 
+import pytest
 from textual import events
 from textual.keys import _character_to_key
 
@@ -20,6 +20,7 @@ from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.recorder.frames import frame_recorder
+from tests.raftviz.tui.fast_textual import speed_up_drawing
 from tests.raftviz.tui.harness import promise
 
 TICK = 0.05
@@ -276,8 +277,8 @@ def audience_of_recording(size, path):
 def _watching(lab, starting, size, **how):
     # This rate's clock stands still, so it does not adapt to the host's load.
     pace = FrameRate(clock=lambda: 0.0, every=TICKS_PER_FRAME)
-    # A collection in every frame keeps keys quick for a user, but takes a tenth of a test's time.
-    with frame_recorder(TICK) as recorder, patch("raftviz.tui.explorer.sweep", lambda: None):
+    with pytest.MonkeyPatch.context() as monkeypatch, frame_recorder(TICK) as recorder:
+        speed_up_drawing(monkeypatch)
         recorder.open(Explorer(starting, pace=pace, **how), size)
         try:
             yield Audience(recorder)

@@ -112,16 +112,23 @@ def speed_up_caches(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Stylesheet, "_parse_rules", _parsed_once)
 
 
+def speed_up_drawing(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make frames cheaper, for a headless app that must keep time as usual."""
+    monkeypatch.setattr(Compositor, "render_update", _only_if_seen)
+    # A collection in every frame keeps keys quick for a user, but takes a tenth of a test's time.
+    monkeypatch.setattr("raftviz.tui.explorer.sweep", lambda: None)
+    speed_up_caches(monkeypatch)
+
+
 def speed_up(monkeypatch: pytest.MonkeyPatch) -> None:
     """Patch Textual until ``monkeypatch`` is undone."""
-    monkeypatch.setattr(Compositor, "render_update", _only_if_seen)
     monkeypatch.setattr(app, "wait_for_idle", _worked_off)
     monkeypatch.setattr(pilot, "wait_for_idle", _drawn)
     monkeypatch.setattr(pilot.Pilot, "press", _pressed_and_drawn)
     monkeypatch.setattr(MessagePump, "call_later", _only_if_busy)
     monkeypatch.setattr(screen, "UPDATE_PERIOD", NEVER)
     monkeypatch.setattr(asyncio.BaseEventLoop, "run_in_executor", _noted)
-    speed_up_caches(monkeypatch)
+    speed_up_drawing(monkeypatch)
 
 
 @pytest.fixture(autouse=True)
