@@ -19,7 +19,9 @@ from raftviz.web.build import gather
 from tests.support.deadline import DEADLINE
 
 PLAY = """
-import asyncio, json, os, socket, subprocess, sys, threading, time, traceback
+import asyncio, gc, json, os, socket, subprocess, sys, threading, time, traceback
+
+gc.disable()  # the run is short, and its imports create many objects and little garbage
 
 # Textual captures what is printed while it runs.
 sys.excepthook = lambda *error: traceback.print_exception(*error, file=sys.__stderr__)
@@ -115,7 +117,7 @@ def record(path: Path) -> int:
     )
 
 
-def copy_bytecode(folder: Path) -> None:
+def link_bytecode(folder: Path) -> None:
     """Give the gathered modules their originals' bytecode: compiling takes half of the test."""
     for root in (Path(raftviz.__file__).parents[1], Path(sysconfig.get_path("purelib"))):
         for module in folder.rglob("*.py"):
@@ -123,12 +125,12 @@ def copy_bytecode(folder: Path) -> None:
             if (bytecode := Path(cache_from_source(original))).exists():
                 shutil.copystat(original, module)  # bytecode is valid for one modification time
                 Path(cache_from_source(module)).parent.mkdir(exist_ok=True)
-                shutil.copyfile(bytecode, cache_from_source(module))
+                Path(cache_from_source(module)).symlink_to(bytecode)
 
 
 def test_it_elects_a_leader_and_another_when_a_key_kills_that_one(tmp_path: Path) -> None:
     gather(tmp_path)
-    copy_bytecode(tmp_path)
+    link_bytecode(tmp_path)
     end = record(tmp_path / "run.raftviz")
     given = f"RECORDING, END, DEADLINE = {str(tmp_path / 'run.raftviz')!r}, {end}, {DEADLINE}"
     run = subprocess.run(
