@@ -71,6 +71,8 @@ PREPARATIONS = {
 }
 """What must precede a command, by its first words. None means that no solution can make it work."""
 COMMANDS_IN_STEP = 14
+FURTHER_SERVER = re.compile(r"\b[45]\b")
+"""A server that the examples name, and that a cluster of three lacks."""
 
 
 def preparation_of(text):
@@ -121,15 +123,24 @@ def spares_cluster(text):
     return stops_no_server or command.traits.purpose in (Purpose.PACE, Purpose.INSPECT)
 
 
-def step_with(commands, number):
-    solution = []
+def by_cluster(commands):
+    """Return the commands, with their preparations, as a list of lines for each cluster."""
+    clusters = []
     for text in commands:
         preparation = preparation_of(text)
-        if not solution:  # a step begins with a new cluster
-            solution += ELECTION
-        elif preparation or not spares_cluster(solution[-1]):
-            solution += ["begin", *ELECTION]
-        solution += [*preparation, "freeze", text]
+        if not clusters or preparation or not spares_cluster(clusters[-1][-1]):
+            clusters.append([*ELECTION])
+        clusters[-1] += [*preparation, "freeze", text]
+    return clusters
+
+
+def step_with(commands, number):
+    solution = []
+    for lines in by_cluster(commands):
+        if solution:  # a step begins with a new cluster
+            servers = 5 if any(map(FURTHER_SERVER.search, lines)) else 3
+            solution.append(f"begin servers {servers}")
+        solution += lines
     return STEP.format(number=number, solution=json.dumps(solution))
 
 
