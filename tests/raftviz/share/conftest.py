@@ -6,6 +6,7 @@ import pytest
 
 from raftviz.share.endpoint import listen
 from raftviz.share.server import ShareServer
+from tests.raftviz.tui.fast_textual import fast_textual  # noqa: F401
 
 
 @pytest.fixture
