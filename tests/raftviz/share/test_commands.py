@@ -25,6 +25,8 @@ from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.support.fake_lab import FakeLab, cluster
 
 WITHOUT_TASK = replace(STEP, question=None, goal=None, task="", solution=())
+SHORT_TIMEOUT = 0.5
+"""The simulated seconds after which a client gives up, in a test that waits for that."""
 
 
 @pytest.fixture
@@ -264,6 +266,7 @@ async def test_a_tab_that_reconnects_gets_the_outcome_that_it_has_missed():
 
 
 async def test_a_refusal_is_reported_as_past_and_only_a_success_gets_a_tick(monkeypatch):
+    monkeypatch.setattr("raftviz.lab.cluster.operations.OPERATION_SECONDS", SHORT_TIMEOUT)
     monkeypatch.setattr(commands, "MIN_INTERVAL", 0)
     async with student_of(replace(LESSON, servers=3, steps=(WITHOUT_TASK,)), (80, 24)) as teacher:
         room = await teacher.app.sharing.start("127.0.0.1", tls="")

@@ -38,6 +38,8 @@ REACTION = 0.6
 """The seconds after a press at which the reader looks again."""
 PATIENT_SECONDS = 10
 """How long the reader watches slow motion."""
+SHORT_TIMEOUT = 1.0
+"""The simulated seconds after which a client gives up, where a scene waits for that."""
 MAX_PRESSES = 20
 """The presses after which a task counts as one that the buttons cannot finish."""
 CLOSE = Control("Close", "close", "")
@@ -221,7 +223,8 @@ def press_every_button(reader, hints):
             return
 
 
-def test_the_highlighted_buttons_finish_a_lesson_in_the_order_of_its_tasks(tmp_path):
+def test_the_highlighted_buttons_finish_a_lesson_in_the_order_of_its_tasks(tmp_path, monkeypatch):
+    monkeypatch.setattr("raftviz.lab.cluster.operations.OPERATION_SECONDS", SHORT_TIMEOUT)
     presses = {}
     with reader_of("?lesson=unknown-outcome", tmp_path) as reader:
         for step in reader.navigator.lesson.steps:

@@ -24,7 +24,7 @@ from tests.raftviz.viewer.presenting import present
 
 SEED = 7
 LEADER, NEXT_LEADER = 4, 5
-FIRST_ELECTION = "freeze", "advance 250ms"
+FIRST_ELECTION = "wait 250ms", "freeze"
 """After it, ``LEADER`` leads, and all servers know of its first commit."""
 SMALL, MIDDLE, FLAT, LARGE = SIZES = (54, 13), (78, 17), (88, 6), (130, 34)
 LOST_REPLY = "put x 1 once; advance 100ms; cut 4 -> client; put x 2 once; advance 50ms"
