@@ -14,10 +14,10 @@ MAX_PAUSE_IN_ROW = 10
 """The most seconds between the keys of one row of the plan."""
 
 
-def audience_of_demo(size):
+def audience_of_demo(size, record=None):
     command, _ = read_plan(HEADING)
     assert command == "raftviz --seed 7 --delay-spread 3ms --rate 0"
-    return audience_of(size, seed=7, delay_spread=0.003, rate=0.0)
+    return audience_of(size, seed=7, record=record, delay_spread=0.003, rate=0.0)
 
 
 def give_demo(audience, pause, page=PAGE):

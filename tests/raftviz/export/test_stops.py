@@ -10,11 +10,12 @@ from raftviz.api.trust import Trusted
 from raftviz.export.scenario import scenario
 from tests.journeys import demo
 from tests.journeys.audience import audience_of
-from tests.journeys.plans import PAGE, read_plan
+from tests.journeys.plans import read_plan
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.export.test_slides import FAILOVER, export
 from tests.raftviz.export.test_slides import shots as shots
 from tests.raftviz.lab.test_holds import NEXT, run_of
+from tests.support.paths import ROOT
 
 SMALL = 80, 24
 ELECTION = ["freeze", *[NEXT] * 5]
@@ -194,12 +195,12 @@ def test_stops_are_for_pages_of_the_whole_run(options, error):
 @pytest.mark.slow
 def test_the_deck_of_the_manuals_demo_has_the_screens_captions(shots):
     """An undone kill leaves no page, neither in the saved session nor in the recording."""
-    manual = PAGE.read_text(encoding="utf-8")
-    (save,) = re.findall(r"type `(:save .*?)`", manual)
+    manual = (ROOT / "docs/slides.md").read_text(encoding="utf-8")
+    (save,) = re.findall(r"Type `(:save .*?)`", manual)
     (command,) = re.findall(r"run `raftviz export (demo.*?)`", manual)
     _, rows = read_plan(demo.HEADING)
     captions = []
-    with audience_of(SMALL, seed=7, rate=0.0, record=Trusted(Path("a.raftviz"))) as audience:
+    with demo.audience_of_demo(SMALL, record=Trusted(Path("a.raftviz"))) as audience:
         audience.wait_for("frozen")
         audience.press(":kill 2")
         audience.wait_for("4 of 5 up")
