@@ -4,6 +4,7 @@ import re
 from dataclasses import replace
 from functools import cache
 from itertools import pairwise, product
+from random import Random
 from unittest.mock import patch
 
 import pytest
@@ -169,6 +170,12 @@ def is_label_of(label, table, column, entry):
     return re.fullmatch(pattern, text.replace(" ", "")) is not None
 
 
+def is_narrower_than_an_entry(state, table, entry):
+    """Return whether the panel has cut its only column below the width of `[t1 x=1]`."""
+    first, *others = table.columns
+    return not others and first.width < table.form.width_for(state, entry.term, command=0)
+
+
 def check_cells(state, table, grid):
     """Each cell shows its term, has its command in its column, and is filled if it is committed."""
     for row in table.rows.shown:
@@ -181,7 +188,8 @@ def check_cells(state, table, grid):
             text = text_at(table, grid, server.id, column.log_index)
             assert text.strip("[] ").split()[0] == f"t{entry.term}"
             command = command_of(table, grid, server.id, column.log_index)
-            assert is_label_of(command, table, column, entry)
+            if command or not is_narrower_than_an_entry(state, table, entry):
+                assert is_label_of(command, table, column, entry)
             committed = server.last_commit_index
             colours = state.palette.colours(entry.term)
             ground = grid.rows[row.y][1][column.middle].bgcolor.get_truecolor().hex
@@ -316,6 +324,10 @@ pictures = given(
 @pictures
 def test_picture_agrees_with_model(random, values, width, height, is_main):
     check(random, values, width, height, is_main)
+
+
+def test_a_panel_that_is_narrower_than_an_entry_keeps_its_term():
+    check(Random(0), ["", ""], width=36, height=9, is_main=True)
 
 
 @settings(max_examples=40, suppress_health_check=[HealthCheck.too_slow])
