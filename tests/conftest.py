@@ -117,6 +117,7 @@ def _configure_hypothesis(config: pytest.Config) -> None:
     # Not imported above, where its bytecode may not be cached yet: pytest rewrites all its modules.
     from hypothesis import HealthCheck, settings
     from hypothesis.internal.conjecture import providers
+    from hypothesis.internal.entropy import deterministic_PRNG
 
     settings.register_profile(
         "raftviz",
@@ -132,6 +133,8 @@ def _configure_hypothesis(config: pytest.Config) -> None:
     # the tests that a worker has run before. No setting turns that off.
     no_constants = providers.Constants()
     providers._get_local_constants = lambda: no_constants
+    with deterministic_PRNG():  # its first use collects all garbage, which later takes seconds
+        pass
 
 
 @pytest.hookimpl(trylast=True)  # after pytest has chosen the colours of its own output
