@@ -97,7 +97,8 @@ def test_the_classic_demo_a_typo_a_stall_and_a_lesson(user, page):
 def test_the_list_opens_a_walkthrough_and_a_quiz(user, page):
     user.click("#lessons")
     page.click("#list a[href='?play=split-vote']")
-    page.until(f"{in_sight('#steps [name=next]')} && {drawn('Split vote')} && {drawn('S1')}")
+    page.until(f"{written('#sheet', 'Split vote')} && {drawn('4 of 4 up')}")
+    page.until(f"{in_sight('#steps [name=next]')} && {drawn('S1')}")
     assert not page.evaluate(written("#sheet", "Press"))
     user.click("#lessons")
     page.click("#list a[href='?quiz']")
