@@ -119,13 +119,15 @@ def record(path: Path) -> int:
 
 def link_bytecode(folder: Path) -> None:
     """Give the gathered modules their originals' bytecode: compiling takes half of the test."""
-    for root in (Path(raftviz.__file__).parents[1], Path(sysconfig.get_path("purelib"))):
-        for module in folder.rglob("*.py"):
+    roots = Path(raftviz.__file__).parents[1], Path(sysconfig.get_path("purelib"))
+    for module in folder.rglob("*.py"):
+        for root in roots:
             original = root / module.relative_to(folder)
             if (bytecode := Path(cache_from_source(original))).exists():
                 shutil.copystat(original, module)  # bytecode is valid for one modification time
                 Path(cache_from_source(module)).parent.mkdir(exist_ok=True)
                 Path(cache_from_source(module)).symlink_to(bytecode)
+                break
 
 
 def test_it_elects_a_leader_and_another_when_a_key_kills_that_one(tmp_path: Path) -> None:
