@@ -6,6 +6,7 @@ run is therefore given by what a fork does repeat: the cluster's time and the co
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
@@ -86,6 +87,8 @@ class SavedMoments:
         """The number of the last command that has begun."""
         self._due = self.all[-1].sequence + INTERVAL if self.all else 0
         """The sequence number after which the next instant is preceded by a copy."""
+        self._start_time = -math.inf
+        """The time of the last ``LabStarted``. Its snapshot omits the commands of that time."""
         self._replaced: list[SavedMoment] = []
         """The copies from before the last ``LabStarted``, until ``inherit`` has sorted them out."""
         self._last_replaced = 0
@@ -103,7 +106,7 @@ class SavedMoments:
             if isinstance(what, LabStarted):
                 self._begin_cluster(event, after=sequence)
                 time = event.virtual_time
-            elif may_save and (is_change or (sequence >= self._due and is_later(event, time))):
+            elif may_save and (is_change or self._is_due(sequence, time, following=event)):
                 if index > start:
                     yield events[start:index]
                     start = index
@@ -148,6 +151,12 @@ class SavedMoments:
         self._last_replaced = after
         self._commands = 0
         self._due = start.sequence
+        self._start_time = start.virtual_time
+
+    def _is_due(self, sequence: int, time: float, following: Event) -> bool:
+        """Return whether a copy is due between an instant and the following event."""
+        is_after_start = time > self._start_time + INSTANT
+        return sequence >= self._due and is_after_start and is_later(following, time)
 
     def _save(self, moment: Moment, following: Event) -> None:
         what = following.what

@@ -9,7 +9,7 @@ from raft.core.events import Role
 from raftviz.api.trust import Trusted
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.conditions.condition import Condition
-from raftviz.model.events import CommandBegun
+from raftviz.model.events import CommandBegun, OperationInvoked
 from raftviz.model.pace import INSTANT
 from raftviz.picture.content.faces import faces_of
 from raftviz.tui.widgets.timeline.panel import Timeline
@@ -21,6 +21,7 @@ from tests.raftviz.tui.seeded_runs import SEEDS, played, random_commands
 from tests.support.cases import few
 
 CLICKS = 12
+SHORT_RUN_UP = 50
 
 
 @pytest.fixture(autouse=True)
@@ -28,7 +29,7 @@ def short_chapters(monkeypatch):
     """Make instants span chapters, and seeks start from snapshots."""
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_EVENTS", 150)
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_SHARE", 0)
-    monkeypatch.setattr("raftviz.viewer.time_travel.RUN_UP", 50)
+    monkeypatch.setattr("raftviz.viewer.time_travel.RUN_UP", SHORT_RUN_UP)
     monkeypatch.setattr("raftviz.viewer.chapter.STRIDE", 25)
 
 
@@ -203,3 +204,17 @@ async def test_a_saved_copy_has_no_losses_from_before_the_last_hop():
         assert state.past.first_event == saved.first_event
         assert saved.traffic.ended
         assert not state.past.traffic.ended
+
+
+async def test_a_seek_repeats_no_command_that_the_first_snapshot_divides():
+    commands = ["advance 600ms", "thaw\nput x 1\nwait 500ms\nfreeze"]
+    async with played(1, commands) as (lab, events):
+        put = next(event for event in events if isinstance(event.what, OperationInvoked))
+        divided = events.index(put) + 1
+        before = Moment()
+        before.fold(events[:divided])
+        state, travel = viewer_of(lab, [])
+        state.fold([*before.view.as_events(), *events[divided:]], 0.0, is_past=True)
+        for event in events[divided : divided + 2 * SHORT_RUN_UP]:
+            await travel.seek(event.sequence)
+            assert len(state.view.operations) == 1
