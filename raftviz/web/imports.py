@@ -7,6 +7,7 @@ already compiled.
 from __future__ import annotations
 
 import dataclasses
+import hashlib
 import marshal
 import zipimport
 from functools import lru_cache
@@ -18,18 +19,20 @@ CODE = "dataclasses.bin"
 """The name of the file, beside this module, that holds the precompiled methods of dataclasses."""
 
 
-class DataclassCode(dict[str, CodeType]):
-    """Maps the source that ``dataclasses`` generates to its code object, compiling on a miss."""
+class DataclassCode(dict[bytes, CodeType]):
+    """The code that ``dataclasses`` generates, by its source's digest, which is smaller."""
 
-    def __missing__(self, source: str) -> CodeType:
-        self[source] = code = compile(source, "<dataclass>", "exec", dont_inherit=True)
-        return code
+    def compiled(self, source: str) -> CodeType:
+        digest = hashlib.sha256(source.encode()).digest()
+        if digest not in self:
+            self[digest] = compile(source, "<dataclass>", "exec", dont_inherit=True)
+        return self[digest]
 
     def install(self) -> None:
         """Patch ``dataclasses`` to execute code from this cache instead of compiling its source."""
 
         def run(source: str, scope: dict[str, Any], names: dict[str, Any]) -> None:
-            exec(self[source], scope, names)  # noqa: S102
+            exec(self.compiled(source), scope, names)  # noqa: S102
 
         vars(dataclasses)["exec"] = run
 
