@@ -31,6 +31,7 @@ from raftviz.model.pace import (
 )
 from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView
+from raftviz.viewer.lesson import IN_SCENES
 from tests.support.cases import only
 from tests.support.fake_lab import started
 
@@ -166,7 +167,8 @@ def test_load_and_chaos_are_not_watched_hop_by_hop(activity):
 @pytest.mark.thorough
 @pytest.mark.parametrize("seed", only(range(1, 21), 1))
 def test_a_scripted_write_to_an_isolated_leader_times_out_within_15_seconds(seed):
-    run = timed(f"{ELECTED}; isolate 1; put x 1 @1", is_scripted=True, seed=seed)
+    script = f"{ELECTED}; isolate 1; put x 1 @1"
+    run = timed(script, is_scripted=True, guidance=IN_SCENES.guidance, seed=seed)  # as in a GIF
     assert last(run, ev.OperationReturned) - last(run, ev.OperationInvoked) <= 15
     assert any(event.source > 1 and event.what == won(event.what) for _, event in run)
 
