@@ -106,7 +106,7 @@ class SavedMoments:
             if isinstance(what, LabStarted):
                 self._begin_cluster(event, after=sequence)
                 time = event.virtual_time
-            elif may_save and (is_change or self._is_due(sequence, time, following=event)):
+            elif may_save and (is_change or self._is_due(sequence, time, events, index)):
                 if index > start:
                     yield events[start:index]
                     start = index
@@ -153,10 +153,16 @@ class SavedMoments:
         self._due = start.sequence
         self._start_time = start.virtual_time
 
-    def _is_due(self, sequence: int, time: float, following: Event) -> bool:
-        """Return whether a copy is due between an instant and the following event."""
-        is_after_start = time > self._start_time + INSTANT
-        return sequence >= self._due and is_after_start and is_later(following, time)
+    def _is_due(self, sequence: int, time: float, events: Sequence[Event], index: int) -> bool:
+        """Return whether a copy is due before the event at ``index``.
+
+        Servers report over separate connections, so an event may arrive after later ones. A copy
+        waits for it, because the event list sorts only the events that are folded together.
+        """
+        if sequence < self._due or time <= self._start_time + INSTANT:
+            return False
+        remaining = range(index, len(events))
+        return all(is_later(events[later], time) for later in remaining)
 
     def _save(self, moment: Moment, following: Event) -> None:
         what = following.what
