@@ -91,6 +91,8 @@ def find_act(
     """Return the act behind the violation that ``event`` reveals; None if the reports show none."""
     if view.settings.real_time:
         return None  # the events of two servers may arrive out of order
+    if not view.servers.keys() >= {event.source, *violation.servers}:
+        return None  # a damaged file may have reports of servers that its cluster lacks
     match violation.property:
         case SafetyProperty.LOG_MATCHING:
             return _unchecked_append(violation, event, view)

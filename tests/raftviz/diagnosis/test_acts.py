@@ -292,6 +292,15 @@ def test_a_follower_that_skips_the_consistency_check_is_named():
     assert programs.verdicts[0].text.startswith(act)
 
 
+@pytest.mark.parametrize("removed", [1, 2])
+def test_an_append_is_not_examined_if_the_cluster_lacks_one_of_the_servers(removed):
+    programs = deposed_with_two_entries()
+    programs.append(2)
+    del programs.view.servers[removed]  # as in a damaged file
+    programs.report(1, core.EntriesTruncated(5), core.EntriesAppended(5, entries(2)))
+    assert names(programs) == ["Log Matching"]
+
+
 def test_a_server_that_keeps_its_log_after_a_snapshot_is_told_the_rule_of_figure_13():
     programs = Programs()
     programs.emit(ev.AdviceOffered("Log Matching", "hold the lock"))
@@ -377,3 +386,13 @@ def test_a_vote_for_an_older_log_is_named_once_it_elects_an_incomplete_leader():
     programs.elect(3, 2, 2)
     assert names(programs) == ["Election Restriction", "Leader Completeness"]
     assert "S2 votes for S3 in term 2" in steps(programs)
+
+
+def test_no_vote_is_examined_if_the_cluster_lacks_the_incomplete_leader():
+    programs = elected()
+    programs.append(1, 2)
+    programs.commit(1, 1)
+    programs.campaign(3, 2)
+    del programs.view.servers[3]  # as in a damaged file
+    programs.report(3, core.RoleChanged(core.Role.LEADER, 2, core.RoleReason.REPORTED))
+    assert names(programs) == ["Leader Completeness"]
