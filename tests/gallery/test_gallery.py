@@ -28,7 +28,7 @@ EXPECTED = {
     "faults": "PAUSED",
     "held": "held",
     "joint": "joint",
-    "snapshot": "InstallSnapshot",
+    "snapshot": "▼Snapshot 1–20",
     "seven": "7 of 7 up",
     "nine-in-three": "majority 5 of 9",
     "fifteen-loaded": "14 of 15 up",

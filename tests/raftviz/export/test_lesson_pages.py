@@ -11,6 +11,7 @@ from raftviz.cli.slides import typeset
 from raftviz.lesson.curriculum.core_path import load
 from raftviz.lesson.curriculum.listing import listed_names
 from raftviz.model.screen_parts import FigureMark
+from raftviz.picture.figure.diagram import SUBSCRIPT
 from raftviz.presenter.sheet import Block, ChoiceMark, Kind
 from raftviz.slides.lesson.edition import Edition
 from raftviz.slides.lesson.pages import lesson_deck
@@ -121,7 +122,9 @@ def test_the_pdf_has_every_question_as_text(name, tmp_path):
     steps = load(name).steps
     for step in steps:
         asked = (step.question.text, *step.question.choices) if step.question else (step.title,)
-        assert all("".join(part.replace("`", "").split()) in text for part in asked)
+        for part in asked:
+            printed = SUBSCRIPT.sub(r"\1", part.replace("`", ""))
+            assert "".join(printed.split()) in text, part
     assert len([title for title, _ in bookmarks(pdf) if title != "Summary"]) == len(steps)
 
 
