@@ -14,6 +14,7 @@ from raftviz.model.screen_parts import FigureMark
 from raftviz.picture.figure.diagram import SUBSCRIPT
 from raftviz.presenter.sheet import Block, ChoiceMark, Kind
 from raftviz.slides.lesson.edition import Edition
+from raftviz.slides.lesson.given_logs import given_logs, without_given_logs
 from raftviz.slides.lesson.pages import lesson_deck
 from tests.raftviz.picture.figure.reading import words
 from tests.support.cases import slow, thorough
@@ -78,7 +79,8 @@ def test_nothing_gives_an_answer_away_before_its_verdict(name):
         assert [choice.text for choice in choices] == list(step.question.choices)
         assert {choice.mark for choice in choices} == {ChoiceMark.OPEN}
         told = (text for page in pages[:verdict] for text in page.body if text not in choices)
-        assert text_of(*told) == text_of((step.on_slides or step).narrative)
+        narrative = without_given_logs((step.on_slides or step).narrative)
+        assert text_of(*told) == text_of(given_logs(step), narrative)
         assert scene.picture in (None, question.picture)
         shown = text_of(drawing_of(question), description_of(question), *question.strip)
         assert not COMMENTARY.search(shown)

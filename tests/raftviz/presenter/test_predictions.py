@@ -70,6 +70,8 @@ async def test_no_prediction_is_revealed_before_its_goal_is_reached(name):
         for number, step in enumerate(student.run.lesson.steps, 1):
             if step.has_prediction:
                 await student.press("j", *str(number), "enter", "a")
+                if student.run.asks:  # the letter has turned to the page of the choices
+                    await student.press("a")
                 assert not revealed_to(student), step.id
                 assert await student.solve(after_line=check), step.id
                 assert not revealed_to(student), step.id

@@ -52,7 +52,7 @@ DEBUGGING = {
     "committed-too-early": (
         "'Log Matching' in violated && s4.kv.c == '3' && !has(s4.kv.b) && !s4.forgotten"
     ),
-    "order-of-events": ExplainedInWhy("The lab has one clock", "leader == 2"),
+    "order-of-events": ExplainedInWhy("This cluster has one clock", "leader == 2"),
     "rare-failure": ExplainedInWhy("every replay elects the same server", "leader == 4"),
 }
 PRODUCTION = {

@@ -38,7 +38,8 @@ PARTITIONS = {
     "leader-job": "leaders == 2 && operations.map(o, o.outcome) == ['ok', 'pending']",
     "lock": "last.answer == 'A' && servers.exists(s, s.kv.lock == 'B')",
     "stale-answer": ExplainedInWhy(
-        "The lab has no shared disk", "s1.log.map(e, e.command) == ['lock=A', 'lock=B']"
+        "The log will show that B's lock is newer",
+        "s1.log.map(e, e.command) == ['lock=A', 'lock=B']",
     ),
 }
 QUIZ = {
