@@ -53,7 +53,10 @@ def gestures_for(command, task, state):
 def _requests(request, task, state):
     """Return the proposal that makes the same request of the same server, if there is one."""
     offered = proposals(verb(request), state)
-    default_row = [proposal.is_default for proposal in offered].index(True)
+    defaults = [proposal.is_default for proposal in offered]
+    if not any(defaults):  # the command line then shows the syntax instead
+        return []
+    default_row = defaults.index(True)
     for row, proposal in enumerate(offered):
         proposed = parse(proposal.command)
         wanted = _adapted(request, proposed, task) if isinstance(request, Put) else request
