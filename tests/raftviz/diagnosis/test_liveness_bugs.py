@@ -246,7 +246,7 @@ CORRECT_PROGRAMS = {
     "guessed log": liveness_bug("GuessesLog"),
 }
 BUILT_IN_SETTINGS = {"broken", "pre_vote", "check_quorum"}
-BUILT_IN_FAULTS = re.compile(r"\b(slow|full|failsync|flip|break|remove)\b")
+BUILT_IN_FAULTS = re.compile(r"\b(slow|full|failsync|flip|break|remove|members)\b")
 """The words of the commands that the lab refuses for a program."""
 STALLS = {
     name: case
